@@ -1,7 +1,7 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KeyPartitions;
@@ -15,7 +15,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;

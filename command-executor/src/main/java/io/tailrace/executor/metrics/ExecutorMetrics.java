@@ -124,8 +124,11 @@ public final class ExecutorMetrics {
                 .tags(commonTags)
                 .publishPercentileHistogram()
                 .register(registry);
-        this.missing = Counter.builder("tailrace.executor.handler.missing").tags(commonTags).register(registry);
-        this.unreadable = Counter.builder("tailrace.executor.unreadable").tags(commonTags).register(registry);
+        this.missing = Counter.builder("tailrace.executor.handler.missing")
+                .tags(commonTags)
+                .register(registry);
+        this.unreadable =
+                Counter.builder("tailrace.executor.unreadable").tags(commonTags).register(registry);
         this.restarts = counters("tailrace.executor.client.restarts", commonTags);
     }
 
@@ -176,12 +179,18 @@ public final class ExecutorMetrics {
     }
 
     public void recordScrubbed(int rows) {
-        Counter.builder("tailrace.executor.scrubbed.rows").tags(commonTags).register(registry).increment(rows);
+        Counter.builder("tailrace.executor.scrubbed.rows")
+                .tags(commonTags)
+                .register(registry)
+                .increment(rows);
     }
 
     /** Counts a finished row that keeps its secrets because the database rejected the update. */
     public void recordScrubRejected() {
-        Counter.builder("tailrace.executor.scrub.refused.rows").tags(commonTags).register(registry).increment();
+        Counter.builder("tailrace.executor.scrub.refused.rows")
+                .tags(commonTags)
+                .register(registry)
+                .increment();
     }
 
     public void setQueued(int rows) {
@@ -225,7 +234,9 @@ public final class ExecutorMetrics {
         durations
                 .computeIfAbsent(
                         names.label(name),
-                        key -> Timer.builder("tailrace.executor.duration").tags(commonTags.and("name", key)).register(registry))
+                        key -> Timer.builder("tailrace.executor.duration")
+                                .tags(commonTags.and("name", key))
+                                .register(registry))
                 .record(duration);
     }
 
@@ -233,12 +244,16 @@ public final class ExecutorMetrics {
         processed
                 .computeIfAbsent(
                         new Processed(names.label(name), outcome),
-                        key -> Counter.builder("tailrace.executor.processed").tags(commonTags.and("name", key.name(), "outcome", tagValue(outcome))).register(registry))
+                        key -> Counter.builder("tailrace.executor.processed")
+                                .tags(commonTags.and("name", key.name(), "outcome", tagValue(outcome)))
+                                .register(registry))
                 .increment();
     }
 
     public void recordAttempts(String name, int used) {
-        Counter.builder("tailrace.executor.attempts").tags(commonTags.and("name", names.label(name))).register(registry)
+        Counter.builder("tailrace.executor.attempts")
+                .tags(commonTags.and("name", names.label(name)))
+                .register(registry)
                 .increment(used);
     }
 

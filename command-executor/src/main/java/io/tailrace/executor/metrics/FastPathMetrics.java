@@ -1,9 +1,9 @@
 package io.tailrace.executor.metrics;
 
-import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.Locale;
 
@@ -23,13 +23,17 @@ public final class FastPathMetrics {
     }
 
     public void recordDuration(String name, Duration duration) {
-        Timer.builder("tailrace.executor.duration").tags(commonTags.and("name", names.label(name))).register(registry)
+        Timer.builder("tailrace.executor.duration")
+                .tags(commonTags.and("name", names.label(name)))
+                .register(registry)
                 .record(duration);
     }
 
     public void recordOutcome(Enum<?> outcome) {
         String tagValue = outcome.name().toLowerCase(Locale.ROOT).replace('_', '-');
-        Counter.builder("tailrace.executor.fast.path").tags(commonTags.and("outcome", tagValue)).register(registry)
+        Counter.builder("tailrace.executor.fast.path")
+                .tags(commonTags.and("outcome", tagValue))
+                .register(registry)
                 .increment();
     }
 }

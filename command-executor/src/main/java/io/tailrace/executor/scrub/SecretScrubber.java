@@ -1,7 +1,7 @@
 package io.tailrace.executor.scrub;
 
-import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.GroupOffsetInitializer;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
@@ -170,7 +170,7 @@ public final class SecretScrubber implements AutoCloseable {
 
             List<ScrubRequest> deferred = List.of();
             Map<TopicPartition, Long> positions = new HashMap<>();
-long lastRetryMillis = clock.millis();
+            long lastRetryMillis = clock.millis();
             while (stopping.getCount() > 0) {
                 consumer.resume(consumer.paused());
                 if (deferred.size() >= MAX_DEFERRED) {
@@ -180,9 +180,12 @@ long lastRetryMillis = clock.millis();
 
                 // Includes partitions that returned only transaction markers. An offset left before a marker falls out
                 // of range when retention deletes the marker.
-                Set<TopicPartition> advanced =
-                        new HashSet<>(records.partitions());
-ConsumerPositions.known(consumer).forEach((partition, position) -> { if (!position.equals(positions.put(partition, position))) { advanced.add(partition); } });
+                Set<TopicPartition> advanced = new HashSet<>(records.partitions());
+                ConsumerPositions.known(consumer).forEach((partition, position) -> {
+                    if (!position.equals(positions.put(partition, position))) {
+                        advanced.add(partition);
+                    }
+                });
                 List<ScrubRequest> pending = new ArrayList<>(deferred);
                 // The new owner of a revoked partition reads its requests again.
                 pending.removeIf(request -> !consumer.assignment().contains(request.partition()));
