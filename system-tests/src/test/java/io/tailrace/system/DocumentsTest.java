@@ -229,7 +229,7 @@ class DocumentsTest {
                 String name = entry.getFileName().toString();
                 if (Files.isRegularFile(entry) && name.matches(names)) {
                     found.add(entry);
-                } else if (Files.isDirectory(entry) && !name.matches("target|\\.(?!ci$).*")) {
+                } else if (Files.isDirectory(entry) && !name.matches("target|node_modules|\\.(?!ci$).*")) {
                     found.addAll(files(entry.toString(), names));
                 }
             }
