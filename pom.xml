@@ -25,6 +25,8 @@
     <module>outbox-router</module>
     <module>command-executor</module>
     <module>testing</module>
+    <module>spring/boot</module>
+    <module>spring/starter</module>
     <module>operations</module>
     <module>embedded</module>
     <module>test-kit</module>

@@ -65,6 +65,7 @@ class ArchitectureTest {
             Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("testing", Set.of("contract", "client", "executor")),
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
+            Map.entry("spring", Set.of("contract", "client", "executor")),
             Map.entry("embedded", Set.of()),
             Map.entry("testkit", Set.of("embedded")),
             Map.entry(

@@ -1,0 +1,109 @@
+package io.tailrace.spring;
+
+import io.tailrace.executor.handler.Transactions;
+import java.sql.Connection;
+import javax.sql.DataSource;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Runs handlers in Spring transactions, so that their repository writes commit with the completion. The data source
+ * must connect to the source database, with the executor's privileges and a socket timeout.
+ */
+public final class SpringTransactions implements Transactions {
+    private static final System.Logger LOG = System.getLogger(SpringTransactions.class.getName());
+
+    private final DataSource dataSource;
+    private final PlatformTransactionManager manager;
+
+    /** Creates the adapter. The manager must manage the transactions of this data source. */
+    public SpringTransactions(DataSource dataSource, PlatformTransactionManager manager) {
+        this.dataSource = dataSource;
+        this.manager = manager;
+    }
+
+    @Override
+    public Transaction begin(DataSource executorPool) {
+        TransactionStatus status = manager.getTransaction(
+                new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW));
+        try {
+            if (!TransactionSynchronizationManager.hasResource(dataSource)) {
+                throw new IllegalTransactionStateException(
+                        "The transaction manager does not use Tailrace's DataSource. "
+                                + "Declare a SpringTransactions bean with a matching pair.");
+            }
+            OpenTransaction transaction = new OpenTransaction(status, DataSourceUtils.getConnection(dataSource));
+            TransactionSynchronizationManager.registerSynchronization(transaction.new CommitListener());
+            return transaction;
+        } catch (RuntimeException e) {
+            manager.rollback(status);
+            throw e;
+        }
+    }
+
+    private final class OpenTransaction implements Transaction {
+        private final TransactionStatus status;
+        private final Connection connection;
+        private boolean committed;
+
+        OpenTransaction(TransactionStatus status, Connection connection) {
+            this.status = status;
+            this.connection = connection;
+        }
+
+        @Override
+        public Connection connection() {
+            return connection;
+        }
+
+        @Override
+        public void flush() {
+            if (status.isRollbackOnly()) {
+                throw new UnexpectedRollbackException("The handler's transaction is marked rollback-only. "
+                        + "Do not catch exceptions from @Transactional methods, or list them in noRollbackFor.");
+            }
+            status.flush();
+        }
+
+        @Override
+        public void commit() {
+            try {
+                manager.commit(status);
+            } catch (RuntimeException e) {
+                if (!committed) {
+                    throw e;
+                }
+                // The exception's message may contain payload values.
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "An after-commit callback threw {0} and is not retried",
+                        e.getClass().getName());
+            }
+            if (!committed) {
+                throw new UnexpectedRollbackException(
+                        "The handler's transaction was marked rollback-only and rolled back");
+            }
+        }
+
+        @Override
+        public void close() {
+            if (!status.isCompleted()) {
+                manager.rollback(status);
+            }
+        }
+
+        private final class CommitListener implements TransactionSynchronization {
+            @Override
+            public void afterCompletion(int outcome) {
+                committed = outcome == STATUS_COMMITTED;
+            }
+        }
+    }
+}
