@@ -44,6 +44,12 @@
       <artifactId>testing</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-spring-boot</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- To validate the configuration keys in connect-config/ and docker-compose.yml. -->
     <dependency>
       <groupId>io.debezium</groupId>
