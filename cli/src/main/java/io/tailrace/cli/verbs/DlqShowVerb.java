@@ -39,10 +39,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code dlq show} verb, which prints the failure details and headers of one row's dead letters. */
 @Command(
         name = "show",
-        description = {
-            "Show one dead letter with its failure details and headers.",
-            "If the id has several, all are shown. JSON is one object, with the rest in \"others\"."
-        },
+        description = "Show one dead letter with its failure details and headers.",
         footer = {
             "  tailrace dlq show 0190b7a0-0000-7000-8000-000000000001",
             "  tailrace dlq show 0190b7a0-0000-7000-8000-000000000001 --payload"
@@ -74,20 +71,14 @@ final class DlqShowVerb extends Verb.WithOutput {
         if (found.isEmpty()) {
             throw new VerbFailedException("no dead letter of row " + rowId);
         }
-        List<OutputRow> rows = new ArrayList<>();
         for (DeadLetter letter : found) {
             // Query each separately, because several subscriptions may have a dead letter for the same event.
             StoppedKeys stoppedKeys = deadLetters.findStoppedKeys(List.of(letter));
-            rows.add(row(
+            output.printRow(row(
                     letter,
                     stoppedKeys.get(letter),
                     secretsOf(letter, loadedConfig.redact().secrets())));
             DlqListVerb.warnIfIncomplete(output, stoppedKeys);
-        }
-        if (output.isJson()) {
-            output.printRow(rows.get(0).with("others", rows.subList(1, rows.size())));
-        } else {
-            rows.forEach(output::printRow);
         }
         return ExitCodes.OK;
     }

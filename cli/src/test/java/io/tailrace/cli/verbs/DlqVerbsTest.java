@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 class DlqVerbsTest {
 
     @Test
-    void showPrintsOneJsonObjectAndGroupsCountEachChannel(Stack stack, @TempDir Path directory) throws Exception {
-        ObjectMapper json = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+    void showPrintsEachLetterAndGroupsCountEachChannel(Stack stack, @TempDir Path directory) throws Exception {
+        ObjectMapper json = new ObjectMapper();
         Path config = directory.resolve("tailrace.yml");
         json.writeValue(
                 config.toFile(),
@@ -41,13 +41,11 @@ class DlqVerbsTest {
             }
         }
 
-        JsonNode shown = json.readTree(CliRunner.tailrace("dlq", "show", "row", "-o", "json", "--config=" + config)
-                .out());
+        List<JsonNode> shown = json.readerFor(JsonNode.class).<JsonNode>readValues(CliRunner.tailrace("dlq", "show", "row", "-o", "json", "--config=" + config).out()).readAll();
         JsonNode groups = json.readTree(CliRunner.tailrace("dlq", "groups", "-o", "json", "--config=" + config)
                 .out());
 
-        assertThat(shown.at("/of").asText()).isEqualTo("events");
-        assertThat(shown.at("/others/0/of").asText()).isEqualTo("commands");
+        assertThat(shown).extracting(letter -> letter.path("of").asText()).containsExactly("events", "commands");
         assertThat(groups.findValuesAsText("count")).containsExactly("1", "1");
     }
 }

@@ -295,12 +295,14 @@ public final class CommandAdmin {
         return name.map(CommandAdmin::likePattern).orElse("%");
     }
 
-    /** Converts a name, in which {@code *} matches any text, to a LIKE pattern. */
+    /** Converts an exact name, or a prefix followed by {@code .*}, to a LIKE pattern. */
     public static String likePattern(String name) {
-        return name.replace("\\", "\\\\")
+        boolean isPrefix = name.endsWith(".*");
+        String literal = (isPrefix ? name.substring(0, name.length() - 1) : name)
+                .replace("\\", "\\\\")
                 .replace("_", "\\_")
-                .replace("%", "\\%")
-                .replace('*', '%');
+                .replace("%", "\\%");
+        return isPrefix ? literal + "%" : literal;
     }
 
     /** Returns SQL that formats a timestamp column in UTC, truncated to milliseconds. */
