@@ -25,9 +25,11 @@
     <module>outbox-router</module>
     <module>command-executor</module>
     <module>testing</module>
+    <module>operations</module>
+    <module>runtime</module>
     <module>spring/boot</module>
     <module>spring/starter</module>
-    <module>operations</module>
+    <module>spring/starter-executor</module>
     <module>embedded</module>
     <module>test-kit</module>
     <module>proof</module>
@@ -153,6 +155,11 @@
       <dependency>
         <groupId>io.tailrace</groupId>
         <artifactId>operations</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tailrace</groupId>
+        <artifactId>tailrace-runtime</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

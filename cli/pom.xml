@@ -55,6 +55,10 @@
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-runtime</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
       <artifactId>embedded</artifactId>
     </dependency>
     <dependency>
@@ -81,10 +85,6 @@
       <groupId>com.fasterxml.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
       <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.yaml</groupId>
-      <artifactId>snakeyaml</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>

@@ -15,6 +15,10 @@
   <name>Tailrace :: spring-boot</name>
   <description>Publishes events and schedules commands in Spring transactions.</description>
 
+  <properties>
+    <module.name>io.tailrace.spring</module.name>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <!-- The first import wins, so these override Boot's versions. -->
@@ -94,6 +98,25 @@
       <groupId>io.tailrace</groupId>
       <artifactId>command-executor</artifactId>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-runtime</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-health</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-core</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>

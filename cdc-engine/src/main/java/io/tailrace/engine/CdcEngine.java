@@ -355,7 +355,7 @@ public final class CdcEngine implements Part {
 
     private void haltNow(String component) {
         LOG.error(
-                "{} has not stopped within {} s and still holds the slot; the process is halted: slot={}",
+                "{} has not stopped within {} s and still holds the slot; the process must be restarted: slot={}",
                 component,
                 config.engine().stopTimeout().toSeconds(),
                 config.slot());

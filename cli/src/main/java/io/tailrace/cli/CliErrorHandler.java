@@ -2,8 +2,6 @@ package io.tailrace.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
 import io.tailrace.broker.KafkaErrors;
-import io.tailrace.cli.config.InvalidConfigException;
-import io.tailrace.cli.config.TextFile;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.output.VerbFailedException;
@@ -13,6 +11,8 @@ import io.tailrace.embedded.EmbeddedStartException;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.proof.ProofAbortedException;
+import io.tailrace.runtime.config.InvalidConfigException;
+import io.tailrace.runtime.config.TextFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileSystemException;

@@ -1,6 +1,5 @@
 package io.tailrace.cli;
 
-import io.tailrace.cli.config.LocaleCharset;
 import io.tailrace.cli.demo.DemoVerb;
 import io.tailrace.cli.dev.DevVerb;
 import io.tailrace.cli.output.CliLogging;
@@ -20,6 +19,7 @@ import io.tailrace.cli.verbs.RunVerb;
 import io.tailrace.cli.verbs.StatusVerb;
 import io.tailrace.cli.verbs.SubscriptionsVerbs;
 import io.tailrace.cli.verbs.Verb;
+import io.tailrace.runtime.config.LocaleCharset;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;

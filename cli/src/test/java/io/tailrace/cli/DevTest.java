@@ -3,11 +3,11 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.CliRunner.CliResult;
-import io.tailrace.cli.config.ConfigFile;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
+import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.ReleasedSurface;
 import io.tailrace.testkit.TopicReader;

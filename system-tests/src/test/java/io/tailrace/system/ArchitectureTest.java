@@ -65,7 +65,8 @@ class ArchitectureTest {
             Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("testing", Set.of("contract", "client", "executor")),
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
-            Map.entry("spring", Set.of("contract", "client", "executor")),
+            Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
+            Map.entry("spring", Set.of("contract", "client", "executor", "runtime")),
             Map.entry("embedded", Set.of()),
             Map.entry("testkit", Set.of("embedded")),
             Map.entry(
@@ -74,6 +75,7 @@ class ArchitectureTest {
             Map.entry(
                     "cli",
                     Set.of(
+                            "runtime",
                             "contract",
                             "client",
                             "schema",
@@ -255,7 +257,7 @@ class ArchitectureTest {
     /** Parts that wrap other parts must implement reload too, in order to forward it. */
     @Test
     void readersOfReloadableKeysImplementReload() {
-        Set<String> reloaded = CLASSES.get(ROOT + "cli.runtime.ConfigReloader").getMethods().stream()
+        Set<String> reloaded = CLASSES.get(ROOT + "runtime.parts.ConfigReloader").getMethods().stream()
                 .filter(method -> method.getName().equals("withReloadableSettings"))
                 .flatMap(method -> method.getMethodCallsFromSelf().stream())
                 .map(JavaAccess::getTarget)
@@ -273,7 +275,7 @@ class ArchitectureTest {
                 .that(inMainCode())
                 // Verbs read the file once, and the proof writes it.
                 .and()
-                .resideOutsideOfPackages(ROOT + "contract..", ROOT + "cli..", ROOT + "proof..")
+                .resideOutsideOfPackages(ROOT + "contract..", ROOT + "runtime..", ROOT + "cli..", ROOT + "proof..")
                 .and(not(implementsReload))
                 .should()
                 .accessTargetWhere(describe(
@@ -282,7 +284,7 @@ class ArchitectureTest {
                 .check(CLASSES);
         classes()
                 .that()
-                .resideInAPackage(ROOT + "cli..")
+                .resideInAPackage(ROOT + "runtime..")
                 .and()
                 .areAssignableTo(Part.class)
                 .should(be(implementsReload))
@@ -337,7 +339,7 @@ class ArchitectureTest {
     }
 
     private static List<Path> sources() throws IOException {
-        try (Stream<Path> modules = Files.list(Path.of(".."))) {
+        try (Stream<Path> modules = Stream.concat(Files.list(Path.of("..")), Files.list(Path.of("../spring")))) {
             List<Path> all = new ArrayList<>();
             for (Path module : modules.map(path -> path.resolve("src"))
                     .filter(Files::isDirectory)

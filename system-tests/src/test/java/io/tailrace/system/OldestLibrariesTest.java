@@ -27,7 +27,7 @@ class OldestLibrariesTest {
     private static final Pattern CHECKED = Pattern.compile(
             "(org.apache.kafka|io.micrometer|com.fasterxml|com.zaxxer|org.postgresql|org.yaml|org.slf4j)\\..*");
     private static final List<String> MODULES =
-            List.of("outbox-client", "broker", "postgres", "command-executor", "operations", "testing");
+            List.of("outbox-client", "broker", "postgres", "command-executor", "operations", "testing", "runtime");
     /** Loaded only with a client that supports it. */
     private static final String OPTIONAL = "io.tailrace.broker.ReloadingCredentials$TokenRetriever";
 

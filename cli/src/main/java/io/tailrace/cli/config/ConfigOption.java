@@ -4,6 +4,8 @@ import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.runtime.config.ConfigFile;
+import io.tailrace.runtime.config.InvalidConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-/** Finds and reads the configuration file, chooses sources, and checks that the configured servers answer. */
+/** Finds the configuration file, chooses sources, and checks that the configured servers answer. */
 @NullMarked
 package io.tailrace.cli.config;
 

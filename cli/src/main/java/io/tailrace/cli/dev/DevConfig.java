@@ -1,13 +1,13 @@
 package io.tailrace.cli.dev;
 
-import io.tailrace.cli.config.ConfigFile;
-import io.tailrace.cli.config.InvalidConfigException;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedStack;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
+import io.tailrace.runtime.config.ConfigFile;
+import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;

@@ -1,7 +1,6 @@
 package io.tailrace.cli.dev;
 
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.TextFile;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
@@ -9,7 +8,6 @@ import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.HandlerJars;
 import io.tailrace.cli.runtime.MonitoringServer;
 import io.tailrace.cli.runtime.OfflineStartChecks;
-import io.tailrace.cli.runtime.PartType;
 import io.tailrace.cli.runtime.TailraceService;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.StartRefused;
@@ -18,6 +16,8 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedStack;
 import io.tailrace.embedded.EmbeddedStartException;
 import io.tailrace.embedded.ServerPackage;
+import io.tailrace.runtime.config.TextFile;
+import io.tailrace.runtime.parts.PartType;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.channels.FileChannel;

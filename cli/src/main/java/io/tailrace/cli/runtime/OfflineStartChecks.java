@@ -1,9 +1,6 @@
 package io.tailrace.cli.runtime;
 
 import io.tailrace.broker.KafkaPropertiesValidator;
-import io.tailrace.cli.config.ConfigFile;
-import io.tailrace.cli.config.InvalidConfigException;
-import io.tailrace.cli.config.YamlTree;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
@@ -13,6 +10,10 @@ import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.router.topology.RouterStateDirectory;
 import io.tailrace.router.topology.StreamsPropertiesValidator;
+import io.tailrace.runtime.config.ConfigFile;
+import io.tailrace.runtime.config.InvalidConfigException;
+import io.tailrace.runtime.config.YamlTree;
+import io.tailrace.runtime.parts.PartType;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package io.tailrace.cli.runtime;
 
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -21,17 +19,5 @@ final class ProcessMetrics {
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
         return registry;
-    }
-
-    /**
-     * Removes the gauges of a part that is being replaced. The registry would otherwise keep reporting the old
-     * instance's last values. Counters are kept.
-     */
-    static void removeGauges(MeterRegistry registry, String prefix, String tag, String value) {
-        registry.getMeters().stream()
-                .filter(meter -> meter instanceof Gauge
-                        && meter.getId().getName().startsWith(prefix)
-                        && value.equals(meter.getId().getTag(tag)))
-                .forEach(registry::remove);
     }
 }

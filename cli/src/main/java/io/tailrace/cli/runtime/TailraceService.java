@@ -2,15 +2,23 @@ package io.tailrace.cli.runtime;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.TextFile;
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.CdcEngine;
+import io.tailrace.runtime.config.TextFile;
+import io.tailrace.runtime.parts.ConfigReloader;
+import io.tailrace.runtime.parts.PartType;
+import io.tailrace.runtime.parts.RunningParts;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -19,9 +27,6 @@ public record TailraceService(
         TailraceConfig config, Set<PartType> partTypes, HandlerJars jars, ConfigOption configOption) {
 
     private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofMillis(250);
-
-    /** The time allowed for shutdown in addition to the wait for running handlers. */
-    private static final Duration STOP_OVERHEAD = Duration.ofSeconds(7);
 
     /**
      * Starts the parts and blocks until they are closed.
@@ -32,7 +37,7 @@ public record TailraceService(
     public int run(GracefulShutdown shutdown, PrintWriter err, Runnable onReady) throws InterruptedException {
         MonitoringServer.requireFreePort(config.http());
         if (partTypes.contains(PartType.EXECUTOR)) {
-            shutdown.extendStopTimeout(config.executor().stopTimeout().plus(STOP_OVERHEAD));
+            shutdown.extendStopTimeout(RunningParts.stopTimeout(config));
         }
         PrometheusMeterRegistry metrics = ProcessMetrics.createRegistry();
         List<Part> parts = partTypes.stream()
@@ -40,7 +45,8 @@ public record TailraceService(
                         type == PartType.EXECUTOR ? jars.applyTo(config) : config,
                         jars.handlers(),
                         metrics,
-                        Clock.systemUTC()))
+                        Clock.systemUTC(),
+                        () -> Runtime.getRuntime().halt(CdcEngine.HALT_STATUS)))
                 .toList();
         try (RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).start();
                 ConfigReloader reloader = watchFile(running);
@@ -48,6 +54,23 @@ public record TailraceService(
                         config.http().enabled() ? MonitoringServer.start(config.http(), metrics, running::all) : null) {
             return awaitShutdownOrFailure(running, shutdown, err, onReady);
         }
+    }
+
+    /** Parses part names from the command line. An empty list selects all parts. */
+    public static Set<PartType> parseParts(List<String> parts) {
+        Set<PartType> names = EnumSet.noneOf(PartType.class);
+        for (String part : parts.isEmpty() ? List.of("all") : parts) {
+            if (part.equals("all")) {
+                names.addAll(EnumSet.allOf(PartType.class));
+                continue;
+            }
+            names.add(Arrays.stream(PartType.values())
+                    .filter(name -> name.name().toLowerCase(Locale.ROOT).equals(part))
+                    .findFirst()
+                    .orElseThrow(() -> new UsageError(
+                            "there is no part '" + part + "': specify engine, router, executor or all")));
+        }
+        return names;
     }
 
     /** Handles SIGHUP whichever parts run: the signal must not end a process that has nothing to reload. */

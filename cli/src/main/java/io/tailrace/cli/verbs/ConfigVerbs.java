@@ -2,14 +2,14 @@ package io.tailrace.cli.verbs;
 
 import io.tailrace.broker.KafkaPropertiesValidator;
 import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.InvalidConfigException;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.runtime.OfflineStartChecks;
-import io.tailrace.cli.runtime.PartType;
+import io.tailrace.cli.runtime.TailraceService;
 import io.tailrace.contract.config.ConfigReference;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.runtime.config.InvalidConfigException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,8 +53,8 @@ public final class ConfigVerbs extends Verb.Group {
             try {
                 OfflineStartChecks checks = new OfflineStartChecks(file);
                 TailraceConfig loadedConfig = checks.config();
-                List<String> warnings = new ArrayList<>(
-                        checks.verify(PartType.parse(parts), !fileOnly).warnings());
+                List<String> warnings = new ArrayList<>(checks.verify(TailraceService.parseParts(parts), !fileOnly)
+                        .warnings());
                 warnings.addAll(KafkaPropertiesValidator.warnings(loadedConfig.kafka()));
                 warnings.forEach(warning -> err().println("warning: " + warning));
                 if (output.isJson()) {

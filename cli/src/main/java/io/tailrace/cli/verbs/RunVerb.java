@@ -3,8 +3,8 @@ package io.tailrace.cli.verbs;
 import io.tailrace.cli.config.MultiSourceOption;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.HandlerJars;
-import io.tailrace.cli.runtime.PartType;
 import io.tailrace.cli.runtime.TailraceService;
+import io.tailrace.runtime.parts.PartType;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
@@ -34,7 +34,7 @@ public final class RunVerb extends Verb {
 
     @Override
     public Integer call() throws InterruptedException {
-        Set<PartType> partTypes = PartType.parse(parts);
+        Set<PartType> partTypes = TailraceService.parseParts(parts);
         try (GracefulShutdown shutdown = GracefulShutdown.install()) {
             HandlerJars handlers =
                     partTypes.contains(PartType.EXECUTOR) ? HandlerJars.fromClassPath() : HandlerJars.NONE;

@@ -7,6 +7,7 @@ import io.tailrace.cli.CliRunner;
 import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;

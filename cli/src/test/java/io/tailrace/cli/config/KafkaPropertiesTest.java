@@ -14,6 +14,7 @@ import io.tailrace.engine.CdcEngine;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.router.OutboxRouter;
+import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

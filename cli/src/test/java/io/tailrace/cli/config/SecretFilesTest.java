@@ -3,6 +3,7 @@ package io.tailrace.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.runtime.config.ConfigFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

@@ -18,6 +18,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.router.OutboxRouter;
+import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tailrace.cli.config.ConfigFile;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.PayloadMapper;
+import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.cli.CliRunner;
 import io.tailrace.cli.CliRunner.CliResult;
-import io.tailrace.cli.config.ConfigFile;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -19,6 +18,10 @@ import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.runtime.config.ConfigFile;
+import io.tailrace.runtime.parts.MultiSourcePart;
+import io.tailrace.runtime.parts.PartType;
+import io.tailrace.runtime.parts.RunningParts;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TcpProxy;
@@ -75,7 +78,9 @@ class SeveralSourcesTest {
             proxy.cutAll();
 
             try (Part engines = MultiSourcePart.of(
-                    config, one -> PartType.createEngine(one, registry, Clock.systemUTC()), Duration.ofMillis(500))) {
+                    config,
+                    one -> PartType.ENGINE.create(one, Handlers.none(), registry, Clock.systemUTC(), () -> {}),
+                    Duration.ofMillis(500))) {
                 engines.start();
                 await().atMost(TIMEOUT).until(() -> !engines.health().detail().contains("source " + healthy + " is"));
                 Health health = engines.health();
@@ -118,7 +123,7 @@ class SeveralSourcesTest {
         String one = stack.database();
         String other = stack.anotherDatabase("other");
         TailraceConfig config = ConfigFile.read(writeConfig(stack, source(stack, one), source(stack, other)));
-        try (Part engines = PartType.ENGINE.create(config, Handlers.none(), registry, Clock.systemUTC())) {
+        try (Part engines = PartType.ENGINE.create(config, Handlers.none(), registry, Clock.systemUTC(), () -> {})) {
             assertThatThrownBy(engines::start)
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("source " + one + ": ")
@@ -144,9 +149,9 @@ class SeveralSourcesTest {
             Handlers handlers = Handlers.of(handler);
             try (RunningParts running = new RunningParts(
                             List.of(
-                                    PartType.ENGINE.create(direct, handlers, registry, Clock.systemUTC()),
-                                    PartType.ROUTER.create(direct, handlers, registry, Clock.systemUTC()),
-                                    PartType.EXECUTOR.create(proxied, handlers, registry, Clock.systemUTC())),
+                                    PartType.ENGINE.create(direct, handlers, registry, Clock.systemUTC(), () -> {}),
+                                    PartType.ROUTER.create(direct, handlers, registry, Clock.systemUTC(), () -> {}),
+                                    PartType.EXECUTOR.create(proxied, handlers, registry, Clock.systemUTC(), () -> {})),
                             GracefulShutdown.STOP_TIMEOUT)
                     .start()) {
                 await().atMost(TIMEOUT).until(running::areReady);

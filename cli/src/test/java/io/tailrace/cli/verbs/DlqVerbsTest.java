@@ -2,7 +2,6 @@ package io.tailrace.cli.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.broker.ClientSettings;
@@ -41,7 +40,10 @@ class DlqVerbsTest {
             }
         }
 
-        List<JsonNode> shown = json.readerFor(JsonNode.class).<JsonNode>readValues(CliRunner.tailrace("dlq", "show", "row", "-o", "json", "--config=" + config).out()).readAll();
+        List<JsonNode> shown = json.readerFor(JsonNode.class)
+                .<JsonNode>readValues(CliRunner.tailrace("dlq", "show", "row", "-o", "json", "--config=" + config)
+                        .out())
+                .readAll();
         JsonNode groups = json.readTree(CliRunner.tailrace("dlq", "groups", "-o", "json", "--config=" + config)
                 .out());
 

@@ -1,7 +1,9 @@
 package io.tailrace.spring;
 
 import io.tailrace.client.TailraceClient;
+import io.tailrace.contract.config.TailraceConfig;
 import javax.sql.DataSource;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -20,8 +22,11 @@ import org.springframework.transaction.PlatformTransactionManager;
 public class TailraceAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
-    TailraceClient tailraceClient() {
-        return TailraceClient.create();
+    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config) {
+        TailraceClient.Builder client = TailraceClient.builder();
+        config.ifAvailable(given -> client.tables(given.sources().get(0).tables())
+                .outboxMode(given.outbox().mode()));
+        return client.build();
     }
 
     @Bean

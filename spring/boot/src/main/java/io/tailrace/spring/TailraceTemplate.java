@@ -59,6 +59,11 @@ public class TailraceTemplate {
             throw new IllegalTransactionStateException("No transaction is active on Tailrace's DataSource. "
                     + "Call from a @Transactional method whose transaction manager uses that DataSource.");
         }
+        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
+            throw new IllegalTransactionStateException(
+                    "The transaction has already ended, so the row would not be committed. "
+                            + "Use @EventListener, the phase BEFORE_COMMIT or a REQUIRES_NEW transaction.");
+        }
         // An ORM's buffered writes must take their row locks before the insert.
         mandatory.executeWithoutResult(TransactionStatus::flush);
         return Objects.requireNonNull(jdbc.execute(insert));

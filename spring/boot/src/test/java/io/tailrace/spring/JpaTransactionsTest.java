@@ -2,6 +2,7 @@ package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
@@ -12,6 +13,7 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
@@ -84,6 +86,20 @@ class JpaTransactionsTest {
         caller.setReadOnly(true);
         assertThatThrownBy(() -> caller.execute(status -> tailrace.publish(Event.of("sales.order-placed"))))
                 .hasStackTraceContaining("read-only");
+    }
+
+    @Test
+    void refusesToPublishFromListenerAfterCommit(Stack stack) throws SQLException {
+        TailraceTemplateTest.migrate(stack);
+        var tailrace = new TailraceTemplate(TailraceClient.create(), source, manager);
+        List<Throwable> thrown = new ArrayList<>();
+        commitWith(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                thrown.add(catchThrowable(() -> tailrace.publish(Event.of("sales.order-placed"))));
+            }
+        });
+        assertThat(thrown.get(0)).hasMessageContaining("already ended");
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.tailrace.cli.config;
+package io.tailrace.runtime.config;
 
 import io.tailrace.broker.ReloadingCredentials;
 import io.tailrace.contract.config.ConfigReader;
@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -38,7 +39,15 @@ public final class ConfigFile {
     }
 
     public static TailraceConfig read(String name, String text) {
-        YamlTree tree = YamlTree.parse(name, text);
+        return read(name, YamlTree.parse(name, text));
+    }
+
+    /** Reads flat keys, such as {@code router.routes.rules[0].topic}. */
+    public static TailraceConfig read(Properties properties) {
+        return read("properties", new YamlTree(PropertiesTree.of(properties), Map.of()));
+    }
+
+    private static TailraceConfig read(String name, YamlTree tree) {
         return ConfigReader.read(tree.root(), tree.lines(), new SystemEnvironment())
                 .match(config -> config, problems -> {
                     throw new InvalidConfigException(name, problems);

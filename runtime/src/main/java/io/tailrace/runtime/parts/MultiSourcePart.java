@@ -1,4 +1,4 @@
-package io.tailrace.cli.runtime;
+package io.tailrace.runtime.parts;
 
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * refused, fails or waits is named in the health report and does not affect the others. Failed instances are recreated
  * periodically, so a repair needs no process restart. Thread-safe.
  */
-final class MultiSourcePart implements Part {
+public final class MultiSourcePart implements Part {
 
     /** Balances the delay after a repair against the load that failed starts put on the servers. */
     private static final Duration RESTART_INTERVAL = Duration.ofSeconds(30);
@@ -54,7 +54,7 @@ final class MultiSourcePart implements Part {
         return of(config, factory, RESTART_INTERVAL);
     }
 
-    static Part of(TailraceConfig config, Function<TailraceConfig, Part> factory, Duration restartInterval) {
+    public static Part of(TailraceConfig config, Function<TailraceConfig, Part> factory, Duration restartInterval) {
         List<TailraceConfig> configs = config.eachSource();
         if (configs.size() == 1) {
             return factory.apply(configs.get(0));

@@ -1,4 +1,4 @@
-package io.tailrace.cli.runtime;
+package io.tailrace.runtime.parts;
 
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;

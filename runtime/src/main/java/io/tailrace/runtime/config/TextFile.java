@@ -1,4 +1,4 @@
-package io.tailrace.cli.config;
+package io.tailrace.runtime.config;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,4 +1,4 @@
-package io.tailrace.cli.runtime;
+package io.tailrace.runtime.parts;
 
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Part;
@@ -31,11 +31,11 @@ import org.slf4j.LoggerFactory;
  * some editors write twice. A partly written file may be valid and misroute events, so content is applied only when two
  * consecutive reads match.
  */
-final class ConfigReloader implements AutoCloseable {
+public final class ConfigReloader implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConfigReloader.class);
 
-    static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+    public static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     /** The delay between the two reads of a requested reload. */
     private static final Duration REREAD_DELAY = Duration.ofMillis(300);
@@ -55,7 +55,7 @@ final class ConfigReloader implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** Reads the current content of the file. */
-    interface ContentReader {
+    public interface ContentReader {
         String read() throws IOException;
     }
 
@@ -66,7 +66,7 @@ final class ConfigReloader implements AutoCloseable {
      * @param running the configuration at startup
      * @param listener applies new routes, and throws if it cannot use them
      */
-    ConfigReloader(
+    public ConfigReloader(
             ContentReader file,
             Function<String, TailraceConfig> parser,
             TailraceConfig running,
@@ -81,7 +81,7 @@ final class ConfigReloader implements AutoCloseable {
     }
 
     /** Requests a reload even if the file is unchanged, because its placeholders may have new values. Thread-safe. */
-    void requestReload() {
+    public void requestReload() {
         reloadRequests.release();
     }
 

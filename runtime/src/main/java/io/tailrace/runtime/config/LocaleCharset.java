@@ -1,4 +1,4 @@
-package io.tailrace.cli.config;
+package io.tailrace.runtime.config;
 
 /** Detects arguments and environment variables that Java could not decode in the locale's charset, which may be ASCII. */
 public final class LocaleCharset {

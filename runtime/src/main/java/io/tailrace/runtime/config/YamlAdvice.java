@@ -1,4 +1,4 @@
-package io.tailrace.cli.config;
+package io.tailrace.runtime.config;
 
 import io.tailrace.contract.config.Problem;
 import java.util.List;

@@ -1,9 +1,10 @@
-package io.tailrace.cli.runtime;
+package io.tailrace.runtime.parts;
 
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,9 @@ import org.slf4j.LoggerFactory;
 public final class RunningParts implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunningParts.class);
+
+    /** The time allowed for shutdown in addition to the wait for running handlers. */
+    private static final Duration STOP_OVERHEAD = Duration.ofSeconds(7);
 
     private final Duration closeTimeout;
 
@@ -51,6 +55,11 @@ public final class RunningParts implements AutoCloseable {
         }
     }
 
+    /** The time that parts need to stop if an executor is among them. */
+    public static Duration stopTimeout(TailraceConfig config) {
+        return config.executor().stopTimeout().plus(STOP_OVERHEAD);
+    }
+
     /** Returns the parts in pipeline order. */
     public List<Part> all() {
         return parts;
@@ -64,7 +73,7 @@ public final class RunningParts implements AutoCloseable {
         return parts.stream().allMatch(part -> part.health().isReady());
     }
 
-    Optional<Part> firstFailed() {
+    public Optional<Part> firstFailed() {
         return parts.stream()
                 .filter(part -> part.health().state() == Health.State.FAILED)
                 .findFirst();

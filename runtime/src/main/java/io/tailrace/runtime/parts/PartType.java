@@ -1,7 +1,7 @@
-package io.tailrace.cli.runtime;
+package io.tailrace.runtime.parts;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
@@ -15,11 +15,6 @@ import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.operations.upkeep.UpkeepMetrics;
 import io.tailrace.router.OutboxRouter;
 import java.time.Clock;
-import java.util.Arrays;
-import java.util.EnumSet;
-import java.util.List;
-import java.util.Locale;
-import java.util.Set;
 
 /** Names and creates the parts that a process can run: engine, router and executor, in pipeline order. */
 public enum PartType {
@@ -27,10 +22,15 @@ public enum PartType {
     ROUTER,
     EXECUTOR;
 
-    /** Creates a new instance, because a part can be started only once. */
-    Part create(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock) {
+    /**
+     * Creates a new instance, because a part can be started only once.
+     *
+     * @param onStuck runs if Debezium does not stop, which only the end of the process resolves
+     */
+    public Part create(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock, Runnable onStuck) {
         return switch (this) {
-            case ENGINE -> MultiSourcePart.of(config, singleSource -> createEngine(singleSource, metrics, clock));
+            case ENGINE ->
+                MultiSourcePart.of(config, singleSource -> createEngine(singleSource, metrics, clock, onStuck));
             case ROUTER -> new OutboxRouter(config, metrics, clock);
             case EXECUTOR ->
                 MultiSourcePart.of(config, singleSource -> executor(singleSource, handlers, metrics, clock));
@@ -38,35 +38,31 @@ public enum PartType {
     }
 
     /** Creates the engine of one source, which takes over the meters of its predecessor. */
-    static Part createEngine(TailraceConfig singleSource, MeterRegistry metrics, Clock clock) {
-        ProcessMetrics.removeGauges(metrics, EngineMetrics.PREFIX, "slot", singleSource.slot());
-        return new CdcEngine(singleSource, metrics, clock);
+    private static Part createEngine(
+            TailraceConfig singleSource, MeterRegistry metrics, Clock clock, Runnable onStuck) {
+        removeGauges(metrics, EngineMetrics.PREFIX, "slot", singleSource.slot());
+        return new CdcEngine(singleSource, metrics, clock, onStuck);
     }
 
     private static Part executor(TailraceConfig singleSource, Handlers handlers, MeterRegistry metrics, Clock clock) {
-        ProcessMetrics.removeGauges(
+        removeGauges(
                 metrics, ExecutorMetrics.PREFIX, "source", singleSource.source().name());
-        ProcessMetrics.removeGauges(
+        removeGauges(
                 metrics, UpkeepMetrics.PREFIX, "source", singleSource.source().name());
         return new ExecutorWithUpkeep(
                 new CommandExecutor(singleSource, handlers, metrics, clock), new Upkeep(singleSource, metrics, clock));
     }
 
-    /** Parses part names from the command line. An empty list selects all parts. */
-    public static Set<PartType> parse(List<String> parts) {
-        Set<PartType> names = EnumSet.noneOf(PartType.class);
-        for (String part : parts.isEmpty() ? List.of("all") : parts) {
-            if (part.equals("all")) {
-                names.addAll(EnumSet.allOf(PartType.class));
-                continue;
-            }
-            names.add(Arrays.stream(PartType.values())
-                    .filter(name -> name.name().toLowerCase(Locale.ROOT).equals(part))
-                    .findFirst()
-                    .orElseThrow(() -> new UsageError(
-                            "there is no part '" + part + "': specify engine, router, executor or all")));
-        }
-        return names;
+    /**
+     * Removes the gauges of a part that is being replaced. The registry would otherwise keep reporting the old
+     * instance's last values. Counters are kept.
+     */
+    private static void removeGauges(MeterRegistry registry, String prefix, String tag, String value) {
+        registry.getMeters().stream()
+                .filter(meter -> meter instanceof Gauge
+                        && meter.getId().getName().startsWith(prefix)
+                        && value.equals(meter.getId().getTag(tag)))
+                .forEach(registry::remove);
     }
 
     /** Runs a source's upkeep alongside its executor. Reports the executor's name and health. */

@@ -1,0 +1,44 @@
+package io.tailrace.runtime;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.runtime.parts.PartType;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Properties;
+
+/** Checks that the application has the optional libraries of engine and router. */
+final class PartLibraries {
+
+    /** Debezium and the router use internals of this Kafka release. */
+    private static final String KAFKA_RELEASE = "4.3.";
+
+    private PartLibraries() {}
+
+    static void require(PartType part) {
+        switch (part) {
+            case ENGINE -> require("/io/tailrace/engine/CdcEngine.class", "cdc-engine");
+            case ROUTER -> require("/io/tailrace/router/OutboxRouter.class", "outbox-router");
+            case EXECUTOR -> {}
+        }
+    }
+
+    private static void require(String resource, String artifact) {
+        if (PartLibraries.class.getResource(resource) == null) {
+            throw new StartRefused("a selected part is missing: add the dependency io.tailrace:" + artifact);
+        }
+        Properties kafka = new Properties();
+        try (InputStream in = PartLibraries.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+            if (in != null) {
+                kafka.load(in);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        String version = kafka.getProperty("version", KAFKA_RELEASE);
+        if (!version.startsWith(KAFKA_RELEASE)) {
+            throw new StartRefused(artifact + " does not work with kafka-clients " + version
+                    + ": use version 4.3.1 of all Kafka libraries; in Spring Boot, set kafka.version");
+        }
+    }
+}

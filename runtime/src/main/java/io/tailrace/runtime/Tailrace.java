@@ -1,0 +1,163 @@
+package io.tailrace.runtime;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.ReloadingCredentials;
+import io.tailrace.client.TailraceClient;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.runtime.config.ConfigFile;
+import io.tailrace.runtime.config.InvalidConfigException;
+import io.tailrace.runtime.config.TextFile;
+import io.tailrace.runtime.parts.ConfigReloader;
+import io.tailrace.runtime.parts.PartType;
+import io.tailrace.runtime.parts.RunningParts;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs an executor, and optionally the engine and the router, inside an application. It opens no port, handles no signal and never ends the JVM. Thread-safe.
+ *
+ * <p>A start throws {@link InvalidConfigException} or {@link StartRefused} if an operator must act. It does not migrate the database.
+ */
+public final class Tailrace implements AutoCloseable {
+
+    private final TailraceConfig config;
+    private final RunningParts parts;
+    private final @Nullable ConfigReloader reloader;
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    /** Holds this instance's meters, so that they can be removed from the application's registry. */
+    private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
+
+    private volatile boolean engineStuck;
+
+    private Tailrace(Builder settings) {
+        config = settings.config;
+        settings.parts.forEach(PartLibraries::require);
+        ReloadingCredentials.allowConfiguredOAuth(config.kafka());
+        meters.add(settings.registry);
+        try {
+            List<Part> created = settings.parts.stream()
+                    .map(type ->
+                            type.create(config, settings.handlers, meters, Clock.systemUTC(), () -> engineStuck = true))
+                    .toList();
+            parts = new RunningParts(created, RunningParts.stopTimeout(config)).start();
+        } catch (RuntimeException e) {
+            meters.clear();
+            throw e;
+        }
+        Path file = settings.file;
+        reloader = file == null
+                ? null
+                : new ConfigReloader(
+                        () -> TextFile.read(file),
+                        text -> ConfigFile.read(file.toString(), text),
+                        config,
+                        parts::reload,
+                        ConfigReloader.POLL_INTERVAL);
+    }
+
+    /** Starts an executor from a YAML file. */
+    public static Tailrace start(Path file, CommandHandler... handlers) {
+        return builder(file).handlers(Handlers.of(handlers)).start();
+    }
+
+    /** Reads a YAML file. Its routes are reloaded when it changes. */
+    public static Builder builder(Path file) {
+        return new Builder(ConfigFile.read(file), file);
+    }
+
+    /** Reads flat keys. Brackets hold list indexes and names with dots, as in {@code router.routes.rules[0].topic}. */
+    public static Builder builder(Properties properties) {
+        return builder(ConfigFile.read(properties));
+    }
+
+    public static Builder builder(TailraceConfig config) {
+        return new Builder(config, null);
+    }
+
+    /** Returns a client for the tables of the first source. */
+    public TailraceClient client() {
+        return TailraceClient.builder()
+                .tables(config.sources().get(0).tables())
+                .outboxMode(config.outbox().mode())
+                .build();
+    }
+
+    /** Returns the health by part name, in pipeline order. A failed part stays failed; the application must watch for that. */
+    public Map<String, Health> health() {
+        Map<String, Health> health = new LinkedHashMap<>();
+        parts.all().forEach(part -> health.put(part.name(), part.health()));
+        if (engineStuck) {
+            health.put("engine", new Health(Health.State.FAILED, "Debezium did not stop; restart the process"));
+        }
+        return health;
+    }
+
+    /** Waits for running handlers, stops all parts and removes their meters. */
+    @Override
+    public void close() {
+        if (closed.compareAndSet(false, true)) {
+            if (reloader != null) {
+                reloader.close();
+            }
+            parts.close();
+            // Closing would also close the application's registry.
+            meters.clear();
+        }
+    }
+
+    /** Selects what to run. Each {@link #start} creates new parts. Not thread-safe. */
+    public static final class Builder {
+        private final TailraceConfig config;
+        private final @Nullable Path file;
+        private final Set<PartType> parts = EnumSet.of(PartType.EXECUTOR);
+        private Handlers handlers = Handlers.none();
+        private MeterRegistry registry = new SimpleMeterRegistry();
+
+        private Builder(TailraceConfig config, @Nullable Path file) {
+            this.config = Objects.requireNonNull(config);
+            this.file = file;
+        }
+
+        public TailraceConfig config() {
+            return config;
+        }
+
+        /** Replaces the default, which is the executor alone. */
+        public Builder parts(PartType... selected) {
+            parts.clear();
+            parts.addAll(List.of(selected));
+            return this;
+        }
+
+        public Builder handlers(Handlers selected) {
+            handlers = Objects.requireNonNull(selected);
+            return this;
+        }
+
+        public Builder meterRegistry(MeterRegistry target) {
+            registry = Objects.requireNonNull(target);
+            return this;
+        }
+
+        /** Starts the parts. If a server is down, this returns after a bounded wait and the parts keep trying. */
+        public Tailrace start() {
+            return new Tailrace(this);
+        }
+    }
+}

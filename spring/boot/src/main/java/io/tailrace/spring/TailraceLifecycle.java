@@ -1,0 +1,44 @@
+package io.tailrace.spring;
+
+import io.tailrace.contract.Health;
+import io.tailrace.runtime.Tailrace;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.SmartLifecycle;
+
+/** Starts Tailrace after the application's other beans, and stops it before them. Thread-safe. */
+public final class TailraceLifecycle implements SmartLifecycle {
+    private final Tailrace.Builder builder;
+    private volatile @Nullable Tailrace running;
+
+    public TailraceLifecycle(Tailrace.Builder builder) {
+        this.builder = builder;
+    }
+
+    @Override
+    public synchronized void start() {
+        if (running == null) {
+            running = builder.start();
+        }
+    }
+
+    @Override
+    public synchronized void stop() {
+        Tailrace tailrace = running;
+        if (tailrace != null) {
+            tailrace.close();
+            running = null;
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running != null;
+    }
+
+    /** Returns the health by part name; empty while Tailrace is stopped. */
+    public Map<String, Health> health() {
+        Tailrace tailrace = running;
+        return tailrace == null ? Map.of() : tailrace.health();
+    }
+}
