@@ -1,0 +1,7 @@
+package shop;
+
+import org.springframework.data.jpa.repository.JpaRepository;
+
+interface Purchases extends JpaRepository<Purchase, Long> {
+    long countByShipmentsNot(int shipments);
+}
