@@ -3,6 +3,7 @@ package io.tailrace.spring;
 import io.tailrace.executor.handler.Transactions;
 import java.sql.Connection;
 import javax.sql.DataSource;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -39,9 +40,8 @@ public final class SpringTransactions implements Transactions {
                         "The transaction manager does not use Tailrace's DataSource. "
                                 + "Declare a SpringTransactions bean with a matching pair.");
             }
-            OpenTransaction transaction = new OpenTransaction(status, DataSourceUtils.getConnection(dataSource));
-            TransactionSynchronizationManager.registerSynchronization(transaction.new CommitListener());
-            return transaction;
+            return new OpenTransaction(status, DataSourceUtils.getConnection(dataSource));
+
         } catch (RuntimeException e) {
             manager.rollback(status);
             throw e;
@@ -74,6 +74,8 @@ public final class SpringTransactions implements Transactions {
 
         @Override
         public void commit() {
+            // Registered now, so that it runs after the application's callbacks.
+            TransactionSynchronizationManager.registerSynchronization(new CommitListener());
             try {
                 manager.commit(status);
             } catch (RuntimeException e) {
@@ -100,6 +102,12 @@ public final class SpringTransactions implements Transactions {
         }
 
         private final class CommitListener implements TransactionSynchronization {
+            /** Fails if a callback swallowed an SQL error, after which PostgreSQL would silently turn COMMIT into ROLLBACK. */
+            @Override
+            public void beforeCommit(boolean readOnly) {
+                new JdbcTemplate(dataSource).execute("SELECT 1");
+            }
+
             @Override
             public void afterCompletion(int outcome) {
                 committed = outcome == STATUS_COMMITTED;

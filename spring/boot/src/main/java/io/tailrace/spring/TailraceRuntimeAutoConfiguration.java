@@ -28,7 +28,9 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
+import org.springframework.core.io.FileSystemResource;
 import org.springframework.core.io.Resource;
+import org.springframework.util.ResourceUtils;
 
 /** Runs the parts of {@code tailrace.parts} with the application's handlers and meter registry. */
 @AutoConfiguration(after = TailraceHandlersAutoConfiguration.class)
@@ -39,9 +41,12 @@ public class TailraceRuntimeAutoConfiguration {
     @ConditionalOnMissingBean
     Tailrace.Builder tailraceBuilder(ApplicationContext context) throws IOException {
         String location = context.getEnvironment().getProperty("tailrace.config", "classpath:tailrace.yml");
-        Resource file = context.getResource(location);
+        // A plain path is a file, as $TAILRACE_CONFIG is for the command line.
+        Resource file =
+                ResourceUtils.isUrl(location) ? context.getResource(location) : new FileSystemResource(location);
         if (!file.exists()) {
-            throw new StartRefused(location + " does not exist: set tailrace.config to a classpath: or file: location");
+            throw new StartRefused(
+                    location + " does not exist: set tailrace.config to a file or a classpath: location");
         }
         try {
             return file.isFile()

@@ -103,6 +103,19 @@ class JpaTransactionsTest {
     }
 
     @Test
+    void errorSwallowedBeforeCommitFailsTheCommit() {
+        var callback = new TransactionSynchronization() {
+            @Override
+            public void beforeCommit(boolean readOnly) {
+                assertThatThrownBy(() -> new JdbcTemplate(source).execute("SELECT 1 / 0"))
+                        .hasMessageContaining("zero");
+            }
+        };
+        assertThatThrownBy(() -> commitWith(callback)).hasStackTraceContaining("aborted");
+        assertThat(effects()).isEmpty();
+    }
+
+    @Test
     void flushReportsConstraintViolation() throws SQLException {
         try (var transaction = transactions.begin(source)) {
             entities.persist(new Effect(-1));

@@ -36,7 +36,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 class TailraceTemplateTest {
     private static final Event EVENT = Event.of("sales.order-placed").key("order-1");
 
-    @EnableAutoConfiguration
+    // The example shop tests the running executor.
+    @EnableAutoConfiguration(exclude = TailraceRuntimeAutoConfiguration.class)
     static class Application {}
 
     @Test
