@@ -69,6 +69,8 @@ class DocumentedCommandsTest {
                 stack.execute(sql.replace("shop_app", "postgres")
                         .replace("<publication>", publication)
                         .replace("<columns>", columns)
+                        // This outbox is partitioned, so the unique index belongs on a partition.
+                        .replace("ON tailrace.outbox (id)", "ON tailrace.outbox_default (id)")
                         .replace("<start>", "MINVALUE")
                         .replace("<end>", "'2999-01-01'"));
                 if (sql.contains("DROP VIEW")) {

@@ -39,7 +39,7 @@ final class CopyPipeline extends ContenderPipeline.Threaded {
     private void run() {
         Map<String, ?> settings = Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
         try (TopicScan consumer = new TopicScan(servers.bootstrapServers(), List.of(database.rawTopic()), settings);
-                KafkaProducer<byte[], byte[]> producer = servers.producer(Map.of(
+                KafkaProducer<byte[], byte[]> producer = servers.producer(Map.<String, Object>of(
                         ProducerConfig.TRANSACTIONAL_ID_CONFIG, group(), ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 2))) {
             producer.initTransactions();
             copy(consumer, producer);
