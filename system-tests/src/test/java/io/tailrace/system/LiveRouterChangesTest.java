@@ -116,6 +116,8 @@ class LiveRouterChangesTest {
                     .containsExactly("1");
 
             raiseLedgerSizeLimit();
+            // The replay has one attempt. A new destination makes the router read the limits of all topics first.
+            awaitRecord(pipeline.destination("shop"), app.insertEvent("shop.opened", "s", 1));
             assertThat(replay(replayed).rows())
                     .extracting(row -> row.newer().map(Replay.NewerCount::text))
                     .containsExactly(Optional.of("0"));
