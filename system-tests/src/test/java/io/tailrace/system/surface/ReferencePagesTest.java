@@ -17,6 +17,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -47,26 +48,34 @@ class ReferencePagesTest {
             GROUP BY specific_name ORDER BY count(*) DESC
             """;
 
+    /** The page leaves out repeated rows, and types that a range already shows. */
     @Test
     void configuration() throws Exception {
         new ReferencePage("configuration")
                 .assertText(ConfigReference.markdown()
                         .replaceFirst(
                                 "(## sources\\[]\n\n)(\\|.*\n)+",
-                                "$1This list replaces `source`. Each element has the same keys.\n"));
+                                "$1This list replaces `source`. Each element has the same keys.\n")
+                        .replaceAll(
+                                "\\| `(\\S+)\\.base` .* as in (`\\S+`) .*\n(\\| `\\1\\..* as in \\2 .*\n)+",
+                                "| `$1` | | | Overrides the keys of $2. |\n")
+                        .replaceAll("(\\| `\\S+`) .* \\| as in (`\\S+`) .*", "$1 | | | Overrides $2. |")
+                        .replaceAll("\\| (whole number|duration|size); ", "| "));
     }
 
     @Test
     void commandLine() throws Exception {
-        List<List<String>> rows = leaves(CliSurface.root())
-                .map(CommandLine::getCommandSpec)
+        List<List<String>> rows = subcommands(CliSurface.root())
                 .map(verb -> List.of(
-                        "`" + verb.qualifiedName().replaceFirst("^\\S+ ", "") + "`",
-                        String.join(" ", verb.usageMessage().description())
+                        "`" + verb.getCommandName() + "`",
+                        subcommands(verb)
+                                .map(child -> "`" + child.getCommandName() + "`")
+                                .collect(Collectors.joining(", ")),
+                        String.join(" ", verb.getCommandSpec().usageMessage().description())
                                 .split("(?<=\\.)\\s", 2)[0]
                                 .strip()))
                 .toList();
-        new ReferencePage("cli").assertTable("Verbs", List.of("verb", "purpose"), rows);
+        new ReferencePage("cli").assertTable("Verbs", List.of("verb", "followed by", "purpose"), rows);
     }
 
     @Test
@@ -97,12 +106,9 @@ class ReferencePagesTest {
         page.assertTable("Functions", List.of("function", "parameters", "effect"), rows);
     }
 
-    private static Stream<CommandLine> leaves(CommandLine verb) {
-        return verb.getSubcommands().isEmpty()
-                ? Stream.of(verb)
-                : verb.getSubcommands().values().stream()
-                        .distinct()
-                        .filter(child -> !child.getCommandName().equals("help"))
-                        .flatMap(ReferencePagesTest::leaves);
+    private static Stream<CommandLine> subcommands(CommandLine verb) {
+        return verb.getSubcommands().values().stream()
+                .distinct()
+                .filter(child -> !child.getCommandName().equals("help"));
     }
 }
