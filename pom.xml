@@ -24,6 +24,7 @@
     <module>cdc-engine</module>
     <module>outbox-router</module>
     <module>command-executor</module>
+    <module>jackson3</module>
     <module>testing</module>
     <module>operations</module>
     <module>runtime</module>
@@ -150,6 +151,11 @@
       <dependency>
         <groupId>io.tailrace</groupId>
         <artifactId>testing</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tailrace</groupId>
+        <artifactId>tailrace-jackson3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -63,6 +63,7 @@ class ArchitectureTest {
             Map.entry("engine", Set.of("contract", "schema", "postgres", "broker")),
             Map.entry("router", Set.of("contract", "broker")),
             Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
+            Map.entry("jackson3", Set.of("executor")),
             Map.entry("testing", Set.of("contract", "client", "executor")),
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
@@ -197,6 +198,18 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("org.apache.kafka.streams..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void jacksonStaysOutOfSignaturesAndJackson3IsOptional() {
+        classes().that().arePublic().should(new JacksonSignatures()).check(CLASSES);
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(ROOT + "jackson3..", ROOT + "spring..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("tools.jackson..")
                 .check(CLASSES);
     }
 

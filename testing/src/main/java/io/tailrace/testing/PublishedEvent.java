@@ -1,8 +1,8 @@
 package io.tailrace.testing;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.executor.payload.PayloadMapping;
+import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.payload.Payloads;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -26,14 +26,14 @@ public record PublishedEvent(
         ScheduledCommand.Carried content)
         implements Named {
 
-    /** Deserializes the JSON payload with the handlers' default mapper. */
+    /** Deserializes the JSON payload with the handlers' default codec. */
     public <T> T payloadAs(Class<T> type) {
-        return payloadAs(type, PayloadMapping.DEFAULT);
+        return payloadAs(type, Payloads.DEFAULT_CODEC);
     }
 
-    /** Deserializes the JSON payload with the given mapper. */
-    public <T> T payloadAs(Class<T> type, ObjectMapper mapper) {
-        return RowJson.readPayload(type, mapper, content.payload(), this);
+    /** Deserializes the JSON payload with the given codec. */
+    public <T> T payloadAs(Class<T> type, PayloadCodec codec) {
+        return RowJson.readPayload(type, codec, content.payload(), this);
     }
 
     @Override

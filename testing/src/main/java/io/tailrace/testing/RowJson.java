@@ -4,8 +4,10 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.executor.payload.PayloadMapping;
-import java.io.IOException;
+import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.handler.PayloadUnreadable;
+import io.tailrace.executor.payload.Payloads;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -17,17 +19,12 @@ final class RowJson {
 
     private RowJson() {}
 
-    static <T> T readPayload(Class<T> type, ObjectMapper mapper, Optional<Bytes> payload, Named row) {
+    static <T> T readPayload(Class<T> type, PayloadCodec codec, Optional<Bytes> payload, Named row) {
         Bytes bytes = payload.orElseThrow(() -> new AssertionError("the row has no payload: " + row));
         try {
-            T value = mapper.readValue(bytes.array(), type);
-            if (value == null) {
-                throw new AssertionError("the payload is JSON null: " + row);
-            }
-            return value;
-        } catch (IOException e) {
-            throw new AssertionError("the payload cannot be read as " + type.getName() + ": " + row + ": "
-                    + PayloadMapping.describe(e, false));
+            return Payloads.read(bytes.array(), List.of(), codec, type);
+        } catch (PayloadUnreadable e) {
+            throw new AssertionError(e.getMessage() + ": " + row);
         }
     }
 

@@ -1,9 +1,9 @@
 package io.tailrace.testing;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.executor.payload.PayloadMapping;
+import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.payload.Payloads;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -55,14 +55,14 @@ public record ScheduledCommand(
         return state.status();
     }
 
-    /** Deserializes the JSON payload with the handlers' default mapper. Upcasters are not applied. */
+    /** Deserializes the JSON payload with the handlers' default codec. Upcasters are not applied. */
     public <T> T payloadAs(Class<T> type) {
-        return payloadAs(type, PayloadMapping.DEFAULT);
+        return payloadAs(type, Payloads.DEFAULT_CODEC);
     }
 
-    /** Deserializes the JSON payload with the given mapper. */
-    public <T> T payloadAs(Class<T> type, ObjectMapper mapper) {
-        return RowJson.readPayload(type, mapper, content.payload(), this);
+    /** Deserializes the JSON payload with the given codec. */
+    public <T> T payloadAs(Class<T> type, PayloadCodec codec) {
+        return RowJson.readPayload(type, codec, content.payload(), this);
     }
 
     @Override

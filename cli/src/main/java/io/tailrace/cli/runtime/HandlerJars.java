@@ -8,7 +8,7 @@ import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.handler.PayloadMapper;
+import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.Upcaster;
 import java.io.File;
 import java.io.IOException;
@@ -47,7 +47,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
             CommandInterceptor.class,
             EventInterceptor.class,
             Upcaster.class,
-            PayloadMapper.class);
+            PayloadCodec.class);
 
     public static HandlerJars fromClassPath() {
         return load(

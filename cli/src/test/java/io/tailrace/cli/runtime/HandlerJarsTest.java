@@ -8,7 +8,8 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandHandler;
-import io.tailrace.executor.handler.PayloadMapper;
+import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.payload.Jackson2Codec;
 import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
 import java.net.URL;
@@ -39,10 +40,9 @@ class HandlerJarsTest {
     Path directory;
 
     /** Declared as a service by one test. */
-    public static final class CustomMapper implements PayloadMapper {
-        @Override
-        public ObjectMapper objectMapper() {
-            return new ObjectMapper();
+    public static final class CustomCodec extends Jackson2Codec {
+        public CustomCodec() {
+            super(new ObjectMapper());
         }
     }
 
@@ -117,11 +117,11 @@ class HandlerJarsTest {
     }
 
     @Test
-    void acceptsJarWithOnlyPayloadMapper() throws IOException {
+    void acceptsJarWithOnlyPayloadCodec() throws IOException {
         HandlerJars jars = load(
-                jar(Map.of("META-INF/services/" + PayloadMapper.class.getName(), text(CustomMapper.class.getName()))));
+                jar(Map.of("META-INF/services/" + PayloadCodec.class.getName(), text(CustomCodec.class.getName()))));
         assertThat(jars.warnings()).isEmpty();
-        assertThat(jars.handlers().objectMapper()).isPresent();
+        assertThat(jars.handlers().payloadCodec()).isPresent();
     }
 
     private void assertRefused(Path entry, String... fragments) {

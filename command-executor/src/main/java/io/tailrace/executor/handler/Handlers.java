@@ -1,6 +1,5 @@
 package io.tailrace.executor.handler;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.name.RowName;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -26,7 +25,7 @@ public final class Handlers {
     private final Upcasters upcasters;
     private final List<CommandInterceptor> interceptors;
     private final EventHandlers events;
-    private final @Nullable ObjectMapper mapper;
+    private final @Nullable PayloadCodec codec;
     private final @Nullable Transactions transactions;
 
     private record Ranged(Versions versions, CommandHandler handler) {}
@@ -40,7 +39,7 @@ public final class Handlers {
                 .sorted(Comparator.comparingInt(CommandInterceptor::order))
                 .toList();
         this.events = builder.events;
-        this.mapper = builder.mapper;
+        this.codec = builder.codec;
         this.transactions = builder.transactions;
     }
 
@@ -71,7 +70,7 @@ public final class Handlers {
         builder.upcasters = upcasters;
         builder.interceptors.addAll(interceptors);
         builder.events = events;
-        builder.mapper = mapper;
+        builder.codec = codec;
         builder.transactions = transactions;
         return builder;
     }
@@ -126,9 +125,9 @@ public final class Handlers {
         return upcasters;
     }
 
-    /** Returns the application's payload mapper, if one was set. */
-    public Optional<ObjectMapper> objectMapper() {
-        return Optional.ofNullable(mapper);
+    /** Returns the application's payload codec, if one was set. */
+    public Optional<PayloadCodec> payloadCodec() {
+        return Optional.ofNullable(codec);
     }
 
     /** Returns the application's transaction manager, if it provided one. */
@@ -148,7 +147,7 @@ public final class Handlers {
         private Upcasters upcasters = Upcasters.NONE;
         private final List<CommandInterceptor> interceptors = new ArrayList<>();
         private EventHandlers events = EventHandlers.NONE;
-        private @Nullable ObjectMapper mapper;
+        private @Nullable PayloadCodec codec;
         private @Nullable Transactions transactions;
 
         private Builder() {}
@@ -224,30 +223,27 @@ public final class Handlers {
             return this;
         }
 
-        /**
-         * Sets the mapper for command and event payloads, which is used unchanged. {@link PayloadMapper#strict()} has
-         * the default checks.
-         */
-        public Builder objectMapper(ObjectMapper payloadMapper) {
-            this.mapper = payloadMapper;
+        /** Sets the codec for command and event payloads. It takes precedence over a discovered one. */
+        public Builder payloadCodec(PayloadCodec payloadCodec) {
+            this.codec = payloadCodec;
             return this;
         }
 
-        /** Adds the handlers, interceptors, upcasters and the {@link PayloadMapper} that {@link ServiceLoader} finds with a class loader. */
+        /** Adds the handlers, interceptors, upcasters and the {@link PayloadCodec} that {@link ServiceLoader} finds with a class loader. */
         public Builder addDiscovered(ClassLoader loader) {
             ServiceLoader.load(CommandHandler.class, loader).forEach(this::add);
             ServiceLoader.load(EventHandler.class, loader).forEach(this::add);
             ServiceLoader.load(CommandInterceptor.class, loader).forEach(this::add);
             ServiceLoader.load(EventInterceptor.class, loader).forEach(this::add);
             ServiceLoader.load(Upcaster.class, loader).forEach(this::add);
-            List<PayloadMapper> mappers = new ArrayList<>();
-            ServiceLoader.load(PayloadMapper.class, loader).forEach(mappers::add);
-            if (mappers.size() > 1) {
-                throw new IllegalArgumentException("both %s and %s are declared as PayloadMapper; keep one of them"
-                        .formatted(classOf(mappers.get(0)), classOf(mappers.get(1))));
+            List<PayloadCodec> codecs = new ArrayList<>();
+            ServiceLoader.load(PayloadCodec.class, loader).forEach(codecs::add);
+            if (codecs.size() > 1) {
+                throw new IllegalArgumentException("both %s and %s are declared as PayloadCodec; keep one of them"
+                        .formatted(classOf(codecs.get(0)), classOf(codecs.get(1))));
             }
-            if (mapper == null && !mappers.isEmpty()) {
-                mapper = mappers.get(0).objectMapper();
+            if (codec == null && !codecs.isEmpty()) {
+                codec = codecs.get(0);
             }
             return this;
         }

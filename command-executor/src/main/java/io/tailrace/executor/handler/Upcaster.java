@@ -8,6 +8,7 @@ import java.util.function.UnaryOperator;
  * from the row's version up to the handler's highest version, or until one is missing.
  *
  * <p>Implementations must be thread-safe. Register them through {@link java.util.ServiceLoader} or {@link Handlers}.
+ * {@code MapUpcaster} is the form without Jackson types. Both work with every {@link PayloadCodec}.
  */
 public interface Upcaster {
 

@@ -10,15 +10,8 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.type.ArrayType;
+import io.tailrace.executor.handler.PayloadCodec.Problem;
 import java.io.IOException;
-import java.math.BigDecimal;
-import java.math.BigInteger;
-import java.util.OptionalDouble;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Makes Jackson reject numbers that it would otherwise truncate, overflow or turn into infinity. Jackson's own feature
@@ -27,42 +20,6 @@ import java.util.concurrent.atomic.AtomicLong;
 final class ExactNumberModifier extends BeanDeserializerModifier {
 
     private static final long serialVersionUID = 1L;
-
-    private enum NumberRange {
-        BOOLEAN(boolean.class, Boolean.class, boolean[].class),
-        BYTE(byte.class, Byte.class),
-        SHORT(short.class, Short.class, short[].class),
-        INT(int.class, Integer.class, int[].class, OptionalInt.class, AtomicInteger.class),
-        LONG(long.class, Long.class, long[].class, OptionalLong.class, AtomicLong.class),
-        /** The elements of a byte array may be unsigned; Jackson checks their range. */
-        WHOLE(BigInteger.class, byte[].class),
-        FLOAT(float.class, Float.class, float[].class),
-        DOUBLE(double.class, Double.class, double[].class, OptionalDouble.class);
-
-        private final Set<Class<?>> types;
-
-        NumberRange(Class<?>... types) {
-            this.types = Set.of(types);
-        }
-
-        boolean contains(JsonParser number) throws IOException {
-            return switch (this) {
-                case BOOLEAN -> isBetween(number, 0, 1);
-                case BYTE -> isBetween(number, Byte.MIN_VALUE, Byte.MAX_VALUE);
-                case SHORT -> isBetween(number, Short.MIN_VALUE, Short.MAX_VALUE);
-                case INT -> isBetween(number, Integer.MIN_VALUE, Integer.MAX_VALUE);
-                case LONG -> isBetween(number, Long.MIN_VALUE, Long.MAX_VALUE);
-                case WHOLE -> true;
-                case FLOAT -> Float.isFinite(number.getFloatValue());
-                case DOUBLE -> Double.isFinite(number.getDoubleValue());
-            };
-        }
-
-        private static boolean isBetween(JsonParser number, long min, long max) throws IOException {
-            BigDecimal value = number.getDecimalValue();
-            return value.compareTo(BigDecimal.valueOf(min)) >= 0 && value.compareTo(BigDecimal.valueOf(max)) <= 0;
-        }
-    }
 
     @Override
     public JsonDeserializer<?> modifyDeserializer(
@@ -78,7 +35,7 @@ final class ExactNumberModifier extends BeanDeserializerModifier {
 
     private static JsonDeserializer<?> wrap(Class<?> type, JsonDeserializer<?> delegate) {
         for (NumberRange range : NumberRange.values()) {
-            if (range.types.contains(type)) {
+            if (range.appliesTo(type)) {
                 return new RangeCheckingDeserializer(delegate, range);
             }
         }
@@ -119,16 +76,10 @@ final class ExactNumberModifier extends BeanDeserializerModifier {
             if (!parser.hasCurrentToken() || !parser.currentToken().isNumeric()) {
                 return;
             }
-            if (!range.contains(parser)) {
-                throw new PayloadMismatchException(
-                        parser,
-                        "the number is out of range for " + handledType().getTypeName());
-            }
-            if (range != NumberRange.FLOAT
-                    && range != NumberRange.DOUBLE
-                    && parser.getDecimalValue().stripTrailingZeros().scale() > 0) {
-                throw new PayloadMismatchException(
-                        parser, "a fraction does not fit " + handledType().getTypeName());
+            Number number = range.isFloatingPoint() ? Double.valueOf(parser.getText()) : parser.getDecimalValue();
+            Problem problem = range.check(number);
+            if (problem != null) {
+                throw new PayloadMismatchException(parser, problem, handledType());
             }
         }
     }

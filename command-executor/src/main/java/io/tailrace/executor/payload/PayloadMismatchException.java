@@ -2,20 +2,14 @@ package io.tailrace.executor.payload;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import io.tailrace.executor.handler.PayloadCodec.Problem;
 
-/**
- * Thrown when a payload does not fit its Java type. The original message contains no payload values and is safe to
- * show.
- */
+/** Thrown by Tailrace's own checks. The original message is the name of the {@link Problem}. */
 final class PayloadMismatchException extends MismatchedInputException {
 
     private static final long serialVersionUID = 1L;
 
-    PayloadMismatchException(JsonParser parser, String problem) {
-        super(parser, problem);
-    }
-
-    static String missingValueMessage(Class<?> type) {
-        return "a required " + type.getTypeName() + " is missing or null";
+    PayloadMismatchException(JsonParser parser, Problem problem, Class<?> expected) {
+        super(parser, problem.name(), expected);
     }
 }

@@ -14,6 +14,7 @@ import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.util.ClassUtil;
+import io.tailrace.executor.handler.PayloadCodec.Problem;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -131,9 +132,7 @@ final class RequiredFieldModifier extends BeanDeserializerModifier {
                 if (!assigned.names().contains(field.getName())
                         && ClassUtil.defaultValue(type).equals(field.getter.getValue(bean))) {
                     throw PayloadMismatchException.wrapWithPath(
-                            new PayloadMismatchException(parser, PayloadMismatchException.missingValueMessage(type)),
-                            bean,
-                            field.getName());
+                            new PayloadMismatchException(parser, Problem.MISSING_VALUE, type), bean, field.getName());
                 }
             }
             return bean;

@@ -1,4 +1,4 @@
-/** The default mapper for payloads, and descriptions of payloads that do not fit their type. */
+/** Reads payloads: the Jackson 2 codec, upcasters on maps, and errors without payload values. */
 @NullMarked
 package io.tailrace.executor.payload;
 

@@ -1,6 +1,5 @@
 package io.tailrace.executor.run;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.EventContent;
@@ -12,11 +11,12 @@ import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.EventPayloadHandler;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.PayloadHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Upcasters;
 import io.tailrace.executor.handler.Versions;
-import io.tailrace.executor.payload.PayloadMapping;
+import io.tailrace.executor.payload.Payloads;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -66,8 +66,8 @@ public record ChannelHandlers(String channel, Handlers handlers) {
         return isCommands() ? handlers.upcasters() : handlers.events().upcasters();
     }
 
-    ObjectMapper mapper() {
-        return handlers.objectMapper().orElse(PayloadMapping.DEFAULT);
+    PayloadCodec codec() {
+        return handlers.payloadCodec().orElse(Payloads.DEFAULT_CODEC);
     }
 
     /** The subject of log messages about this channel's rows. */

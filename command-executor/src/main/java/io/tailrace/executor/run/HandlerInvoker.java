@@ -60,7 +60,7 @@ public final class HandlerInvoker {
                 source,
                 outboxMode,
                 channelHandlers.channel(),
-                new PayloadReader(channelHandlers.upcasters(), channelHandlers.mapper()));
+                new PayloadReader(channelHandlers.upcasters(), channelHandlers.codec()));
         this.timeout = timeout;
         this.durations = durations;
     }

@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,8 +10,6 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
@@ -18,15 +17,18 @@ import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.handler.PayloadMapper;
+import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Upcaster;
 import io.tailrace.executor.handler.Versions;
-import io.tailrace.executor.payload.PayloadMapping;
+import io.tailrace.executor.payload.MapUpcaster;
+import io.tailrace.executor.payload.Payloads;
+import io.tailrace.jackson3.Jackson3Codec;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.DayOfWeek;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,14 +36,27 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.json.JsonMapper;
 
+@ParameterizedClass
+@ValueSource(ints = {2, 3})
 class PayloadReaderTest {
 
+    private static final PayloadCodec JACKSON_3 = new Jackson3Codec(new JsonMapper());
     private static final Upcaster TO_2 = Upcaster.of("ship", 1, PayloadReaderTest::renameNameToCustomer);
     private static final Upcaster TO_3 = Upcaster.of("ship", 2, payload -> ((ObjectNode) payload).put("express", true));
+
+    private final boolean isJackson3;
+    private final PayloadCodec codec;
+
+    PayloadReaderTest(int jackson) {
+        isJackson3 = jackson == 3;
+        codec = isJackson3 ? JACKSON_3 : Payloads.DEFAULT_CODEC;
+    }
 
     record Line(String sku, int count) {}
 
@@ -119,6 +134,8 @@ class PayloadReaderTest {
         assertUnreadable(
                 "{\"customer\": \"4711\", \"lines\": []}", Order.class.getName() + " rejected the value at line 1");
         assertUnreadable("{\"customer\": s3cret}", "invalid JSON");
+        assertUnreadable("", "cannot be read");
+        assertUnreadable("{\"unknown\": " + "4711".repeat(300) + "}", "exceeds the mapper's limits");
         assertUnreadable("null", "the payload is null");
     }
 
@@ -166,21 +183,32 @@ class PayloadReaderTest {
     }
 
     @Test
-    void usesCustomObjectMapper() throws Exception {
-        ObjectMapper custom = PayloadMapper.strict()
-                .propertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE)
+    void mapUpcastersChainWithTreeUpcasters() throws Exception {
+        Handlers handlers = Handlers.builder()
+                .add(MapUpcaster.of(
+                        "ship",
+                        1,
+                        json -> json.put("total", ((BigDecimal) requireNonNull(json.get("cents"))).movePointLeft(2))))
+                .add(Upcaster.of("ship", 2, json -> {
+                    assertThat(json.get("cents").isLong()).isTrue();
+                    return json;
+                }))
                 .build();
-        Handlers handlers =
-                Handlers.builder().objectMapper(custom).build().toBuilder().build();
-        assertThat(readMixed(handlers, "{\"Card\": {\"Cents\": 7}}").card()).isEqualTo(new Card(7));
-        assertThat(new ChannelHandlers("billing", handlers).mapper()).isSameAs(custom);
+        String payload = "{\"cents\": 1234567890123456780, \"more\": {\"a\": [1, null, true, \"b\", {}]}}";
+        assertThat(read(handlers, "ship", payload, new Ship(Optional.empty()), Charge.class))
+                .isEqualTo(new Charge(
+                        new BigDecimal("12345678901234567.80"),
+                        Map.of("a", Arrays.asList(1, null, true, "b", Map.of()))));
+        assertThatThrownBy(() -> readMixed(handlers, "[4711]"))
+                .hasMessageContaining("cannot be upcast")
+                .hasMessageNotContaining("4711");
     }
 
-    private static Mixed readMixed(Handlers handlers, String payload) throws PayloadUnreadable {
+    private Mixed readMixed(Handlers handlers, String payload) throws PayloadUnreadable {
         return read(handlers, "ship", payload, new Ship(Optional.empty()), Mixed.class);
     }
 
-    private static void assertUnreadable(String payload, String problem) {
+    private void assertUnreadable(String payload, String problem) {
         assertThatThrownBy(() -> read(Handlers.none(), "ship", payload, new Ship(Optional.empty()), Order.class))
                 .isInstanceOf(PayloadUnreadable.class)
                 .hasMessageContaining(problem)
@@ -201,13 +229,13 @@ class PayloadReaderTest {
                 .isEqualTo(new Shipment("c", false));
         assertThat(read(upcasting, "ship", "{\"name\":\"c\"}", toTwo, Shipment.class))
                 .isEqualTo(new Shipment("c", false));
-        assertThat(new PayloadReader(upcasting.upcasters(), PayloadMapping.DEFAULT)
+        assertThat(new PayloadReader(upcasting.upcasters(), codec)
                         .version(row("ship", "{}"), OptionalInt.empty(), toThree))
                 .isEqualTo(3);
-        assertThat(new PayloadReader(upcasting.upcasters(), PayloadMapping.DEFAULT)
+        assertThat(new PayloadReader(upcasting.upcasters(), codec)
                         .version(row("ship", "{}"), OptionalInt.empty(), toTwo))
                 .isEqualTo(2);
-        assertThat(new PayloadReader(upcasting.upcasters(), PayloadMapping.DEFAULT)
+        assertThat(new PayloadReader(upcasting.upcasters(), codec)
                         .version(row("other.v7", "{}"), OptionalInt.empty(), toThree))
                 .isEqualTo(7);
     }
@@ -223,10 +251,14 @@ class PayloadReaderTest {
         Charge direct = read(Handlers.none(), "ship", payload, toTwo, Charge.class);
         assertThat(direct.total()).isEqualTo(new BigDecimal(total));
         assertThat(read(upcasting, "ship", payload, toTwo, Charge.class)).isEqualTo(direct);
-        assertThat(read(Handlers.none(), "ship", payload, toTwo, JsonNode.class)
-                        .get("total")
-                        .decimalValue())
-                .isEqualTo(new BigDecimal(total));
+        Handlers onMaps = Handlers.builder()
+                .add(MapUpcaster.of(
+                        "ship", 1, json -> assertThat(json.get("total")).isEqualTo(direct.total())))
+                .build();
+        assertThat(read(onMaps, "ship", payload, toTwo, Charge.class)).isEqualTo(direct);
+        Class<?> tree = isJackson3 ? tools.jackson.databind.JsonNode.class : JsonNode.class;
+        assertThat(read(Handlers.none(), "ship", payload, toTwo, tree).toString())
+                .startsWith("{\"total\":" + direct.total() + ",");
     }
 
     @Test
@@ -239,9 +271,12 @@ class PayloadReaderTest {
                 .hasMessageNotContaining("s3cret");
     }
 
-    private static <T> T read(Handlers handlers, String name, String payload, CommandHandler handler, Class<T> type)
+    private <T> T read(Handlers handlers, String name, String payload, CommandHandler handler, Class<T> type)
             throws PayloadUnreadable {
-        return new PayloadReader(handlers.upcasters(), new ChannelHandlers("commands", handlers).mapper())
+        Handlers copy =
+                handlers.toBuilder().payloadCodec(codec).build().toBuilder().build();
+        assertThat(new ChannelHandlers("billing", copy).codec()).isSameAs(codec);
+        return new PayloadReader(copy.upcasters(), new ChannelHandlers("commands", copy).codec())
                 .read(row(name, payload), OptionalInt.empty(), handler, type);
     }
 

@@ -1,0 +1,115 @@
+package io.tailrace.executor.payload;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.handler.PayloadCodec.Mismatch;
+import io.tailrace.executor.handler.PayloadUnreadable;
+import io.tailrace.executor.handler.Upcaster;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Calls codecs and upcasters, and reports their failures without payload values. Of an exception only the class is
+ * shown, because its message and causes may quote the payload. For Tailrace's own modules.
+ */
+public final class Payloads {
+
+    static final ObjectMapper JSON = new ObjectMapper().findAndRegisterModules();
+
+    /** The codec of applications that register none. */
+    public static final PayloadCodec DEFAULT_CODEC = new Jackson2Codec(JSON);
+
+    private Payloads() {}
+
+    /** Applies the upcasters in order, and reads the result. */
+    public static <T> T read(byte[] json, List<Upcaster> upcasters, PayloadCodec codec, Class<T> type)
+            throws PayloadUnreadable {
+        T value;
+        byte[] current = upcasters.isEmpty() ? json : upcast(json, upcasters, type);
+        try {
+            value = codec.read(current, type);
+        } catch (Throwable e) {
+            throw unreadable(type, codec, e, upcasters.isEmpty());
+        }
+        if (value == null) {
+            throw new PayloadUnreadable("the payload is null, but the handler expects " + type.getName());
+        }
+        return value;
+    }
+
+    private static byte[] upcast(byte[] json, List<Upcaster> upcasters, Class<?> type) throws PayloadUnreadable {
+        Upcaster running = null;
+        try {
+            JsonNode tree = Objects.requireNonNull(DEFAULT_CODEC.read(json, JsonNode.class));
+            for (Upcaster upcaster : upcasters) {
+                running = upcaster;
+                tree = upcaster.upcast(tree);
+            }
+            return JSON.writeValueAsBytes(tree);
+        } catch (Throwable e) {
+            if (running == null) {
+                throw unreadable(type, DEFAULT_CODEC, e, true);
+            }
+            rethrowIfUnrelated(e);
+            String cause =
+                    running.getClass().getName() + " threw " + e.getClass().getName();
+            throw new PayloadUnreadable("version %d of %s cannot be upcast to version %d: %s"
+                    .formatted(running.from(), running.name(), running.from() + 1, cause));
+        }
+    }
+
+    /** A missing class, a full heap or an interrupt says nothing about the payload. */
+    private static void rethrowIfUnrelated(Throwable failure) {
+        if (failure instanceof LinkageError || failure instanceof OutOfMemoryError) {
+            throw (Error) failure;
+        }
+        if (failure instanceof InterruptedException) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while reading the payload");
+        }
+    }
+
+    private static PayloadUnreadable unreadable(Class<?> type, PayloadCodec codec, Throwable failure, boolean stored) {
+        rethrowIfUnrelated(failure);
+        String problem;
+        try {
+            Mismatch mismatch = codec.describe(failure);
+            problem = describe(mismatch) + describePath(mismatch.path());
+            if (stored && mismatch.line() > 0) {
+                problem += " at line %d, column %d".formatted(mismatch.line(), mismatch.column());
+            }
+        } catch (Throwable e) {
+            problem = codec.getClass().getName() + " did not describe its failure";
+        }
+        return new PayloadUnreadable("the payload cannot be read as %s: %s (%s)"
+                .formatted(type.getName(), problem, failure.getClass().getSimpleName()));
+    }
+
+    private static String describe(Mismatch mismatch) {
+        Class<?> expected = mismatch.expected();
+        String type = expected == null ? "its type" : expected.getTypeName();
+        return switch (mismatch.problem()) {
+            case INVALID_JSON -> "invalid JSON";
+            case DUPLICATE_FIELD -> "a value is given twice";
+            case TRAILING_VALUE -> "more than one JSON value";
+            case TOO_LARGE -> "the JSON exceeds the mapper's limits of length or depth";
+            case MISSING_VALUE -> "a required " + (expected == null ? "value" : type) + " is missing or null";
+            case OUT_OF_RANGE -> "the number is out of range for " + type;
+            case FRACTION -> "a fraction does not fit " + type;
+            case UNSUPPORTED_TYPE -> "the codec cannot construct " + type;
+            case REJECTED_BY_CONSTRUCTOR -> type + " rejected the value";
+            case WRONG_VALUE -> "the value does not fit " + type;
+        };
+    }
+
+    /** Map keys come from the payload, and can have any length and characters. */
+    private static String describePath(List<?> steps) {
+        StringBuilder path = new StringBuilder();
+        for (Object step : steps) {
+            String name = String.valueOf(step).replaceAll("\\p{Cc}", "?").replaceFirst("(?s)^(.{100}).+", "$1…");
+            path.append(step instanceof Integer ? "[" + name + "]" : (path.isEmpty() ? "" : ".") + name);
+        }
+        return path.isEmpty() ? "" : " in field " + path;
+    }
+}

@@ -1,0 +1,98 @@
+package io.tailrace.jackson3;
+
+import io.tailrace.executor.handler.PayloadCodec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.cfg.EnumFeature;
+import tools.jackson.databind.cfg.JsonNodeFeature;
+import tools.jackson.databind.exc.InvalidDefinitionException;
+import tools.jackson.databind.exc.MismatchedInputException;
+import tools.jackson.databind.exc.ValueInstantiationException;
+import tools.jackson.databind.module.SimpleModule;
+
+/** Reads payloads with Jackson 3. In a handler jar, declare a subclass that passes its mapper. Thread-safe. */
+public class Jackson3Codec implements PayloadCodec {
+
+    private final ObjectReader reader;
+
+    /** Uses a copy of the mapper that neither rounds nor invents values, and ignores unknown fields. */
+    public Jackson3Codec(ObjectMapper mapper) {
+        this(mapper.rebuild()
+                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
+                .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                .configure(JsonNodeFeature.USE_BIG_DECIMAL_FOR_FLOATS, true)
+                .configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false)
+                .addModule(new SimpleModule("tailrace-numbers").setDeserializerModifier(new ExactNumberModifier()))
+                .addModule(new SimpleModule("tailrace-fields").setDeserializerModifier(new RequiredFieldModifier()))
+                .build()
+                .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS));
+    }
+
+    /** Uses the reader unchanged, without Tailrace's checks. */
+    public Jackson3Codec(ObjectReader reader) {
+        this.reader = reader;
+    }
+
+    @Override
+    public <T> @Nullable T read(byte[] json, Class<T> type) {
+        return reader.forType(type).readValue(json);
+    }
+
+    @Override
+    public Mismatch describe(Throwable failure) {
+        if (!(failure instanceof JacksonException outer)) {
+            return new Mismatch(Problem.WRONG_VALUE, List.of(), null, 0, 0);
+        }
+        JacksonException e = outer.getCause() instanceof StreamReadException syntax ? syntax : outer;
+        Problem problem = e instanceof StreamReadException ? Problem.INVALID_JSON : Problem.WRONG_VALUE;
+        Class<?> expected = e instanceof MismatchedInputException input ? input.getTargetType() : null;
+        // Jackson has no exception classes for the first three cases.
+        String message = String.valueOf(e.getOriginalMessage());
+        if (message.startsWith("Duplicate Object property")) {
+            problem = Problem.DUPLICATE_FIELD;
+        } else if (message.startsWith("Trailing token")) {
+            problem = Problem.TRAILING_VALUE;
+        } else if (message.startsWith("Cannot map `null`")) {
+            problem = Problem.MISSING_VALUE;
+        } else if (e instanceof PayloadMismatchException) {
+            problem = Problem.valueOf(message);
+        } else if (e instanceof StreamConstraintsException || e.getCause() instanceof StreamConstraintsException) {
+            problem = Problem.TOO_LARGE;
+        } else if (e instanceof InvalidDefinitionException definition && definition.getType() != null) {
+            problem = Problem.UNSUPPORTED_TYPE;
+            expected = definition.getType().getRawClass();
+        } else if (e instanceof ValueInstantiationException instantiation) {
+            problem = Problem.REJECTED_BY_CONSTRUCTOR;
+            expected = instantiation.getType().getRawClass();
+        }
+        TokenStreamLocation location = Objects.requireNonNullElse(e.getLocation(), TokenStreamLocation.NA);
+        return new Mismatch(problem, pathOf(e), expected, location.getLineNr(), location.getColumnNr());
+    }
+
+    private static List<Object> pathOf(JacksonException e) {
+        List<Object> path = new ArrayList<>();
+        if (!(e instanceof StreamReadException) && !e.getPath().isEmpty()) {
+            e.getPath().forEach(step -> path.add(step.getIndex() < 0 ? step.getPropertyName() : step.getIndex()));
+        } else if (e.processor() instanceof JsonParser parser) {
+            for (var step = parser.streamReadContext(); step != null; step = step.getParent()) {
+                if (step.hasPathSegment()) {
+                    path.add(0, step.inArray() ? step.getCurrentIndex() : step.currentName());
+                }
+            }
+        }
+        return path;
+    }
+}
