@@ -29,6 +29,7 @@
     <module>operations</module>
     <module>runtime</module>
     <module>spring/boot</module>
+    <module>spring/modulith</module>
     <module>spring/starter</module>
     <module>spring/starter-executor</module>
     <module>embedded</module>

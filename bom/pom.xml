@@ -67,6 +67,11 @@
       </dependency>
       <dependency>
         <groupId>io.tailrace</groupId>
+        <artifactId>tailrace-spring-modulith</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tailrace</groupId>
         <artifactId>tailrace-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -55,6 +55,12 @@
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-spring-modulith</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- To validate the configuration keys in connect-config/ and docker-compose.yml. -->
     <dependency>
       <groupId>io.debezium</groupId>

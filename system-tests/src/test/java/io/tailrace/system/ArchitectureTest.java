@@ -68,6 +68,7 @@ class ArchitectureTest {
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
             Map.entry("spring", Set.of("contract", "client", "executor", "runtime")),
+            Map.entry("modulith", Set.of("contract", "client", "spring")),
             Map.entry("embedded", Set.of()),
             Map.entry("testkit", Set.of("embedded")),
             Map.entry(

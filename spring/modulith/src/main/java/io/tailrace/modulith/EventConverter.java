@@ -1,0 +1,121 @@
+package io.tailrace.modulith;
+
+import io.tailrace.client.Event;
+import io.tailrace.contract.name.RowName;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.expression.BeanFactoryResolver;
+import org.springframework.expression.spel.support.StandardEvaluationContext;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageHeaders;
+import org.springframework.modulith.events.EventExternalizationConfiguration;
+import org.springframework.modulith.events.RoutingTarget;
+import org.springframework.modulith.events.core.EventSerializer;
+import org.springframework.modulith.events.support.BrokerRouting;
+
+/**
+ * Converts an application event to an outbox event. As in Modulith's Kafka module, the published event selects the
+ * target, while expressions and headers read the mapped event. Thread-safe.
+ */
+final class EventConverter {
+    private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])");
+
+    // Spring Kafka's headers that override the target and the key.
+    private static final String TARGET_HEADER = "kafka_topic";
+    private static final String KEY_HEADER = "kafka_messageKey";
+
+    private final EventExternalizationConfiguration configuration;
+    private final EventSerializer serializer;
+    private final StandardEvaluationContext expressions = new StandardEvaluationContext();
+
+    EventConverter(EventExternalizationConfiguration configuration, EventSerializer serializer, BeanFactory beans) {
+        this.configuration = configuration;
+        this.serializer = serializer;
+        expressions.setBeanResolver(new BeanFactoryResolver(beans));
+    }
+
+    Event convert(Object published) {
+        RoutingTarget target = configuration.determineTarget(published);
+        BrokerRouting routing = BrokerRouting.of(target, expressions);
+        Object mapped = configuration.map(published);
+        Map<String, String> headers = headers(mapped);
+        String topic = headers.remove(TARGET_HEADER);
+        String key = headers.remove(KEY_HEADER);
+        // For a target expression without a key, BrokerRouting would return the expression's text as the key.
+        if (key == null && target.getKey() != null) {
+            key = routing.getKey(mapped);
+        }
+        Event event = Event.of(name(topic == null ? routing.getTarget(mapped) : topic, published.getClass()))
+                .headers(headers);
+        if (key != null && !key.isEmpty()) {
+            event = event.key(key);
+        }
+        Object body = serializer.serialize(mapped instanceof Message<?> message ? message.getPayload() : mapped);
+        return body instanceof byte[] bytes
+                ? event.binary(bytes, "application/octet-stream")
+                : event.json(body.toString());
+    }
+
+    /** Returns the target, with the type's name inserted if the target has one segment before its version. */
+    static String name(String target, Class<?> type) {
+        // The rules for command names are the same, but allow a single segment.
+        RowName parsed = requireValid(RowName.command(target), target, type);
+        if (parsed.segments().size() > 1) {
+            return target;
+        }
+        String version = target.substring(parsed.context().length());
+        String name = parsed.context() + "." + kebabCase(type) + version;
+        return requireValid(RowName.event(name), target, type).text();
+    }
+
+    private static RowName requireValid(RowName.Verdict verdict, String target, Class<?> type) {
+        return verdict.match(name -> name, problem -> {
+            throw new IllegalArgumentException(
+                    "The target '%s' of %s gives no valid event name: %s. ".formatted(target, type.getName(), problem)
+                            + "Use a target such as @Externalized(\"orders.order-completed\"), "
+                            + "and choose its topic in router.routes.");
+        });
+    }
+
+    private static String kebabCase(Class<?> type) {
+        return WORD_BOUNDARY.matcher(type.getSimpleName()).replaceAll("-").toLowerCase(Locale.ROOT);
+    }
+
+    private Map<String, String> headers(Object mapped) {
+        if (mapped instanceof Message<?> message) {
+            Map<String, String> headers = asText(message.getHeaders());
+            headers.remove(MessageHeaders.ID);
+            headers.remove(MessageHeaders.TIMESTAMP);
+            return headers;
+        }
+        return asText(configuration.getHeadersFor(mapped));
+    }
+
+    private static Map<String, String> asText(Map<String, Object> headers) {
+        Map<String, String> texts = new LinkedHashMap<>();
+        headers.forEach((name, value) -> {
+            if (value != null) {
+                texts.put(name, value instanceof byte[] bytes ? decode(name, bytes) : value.toString());
+            }
+        });
+        return texts;
+    }
+
+    private static String decode(String header, byte[] bytes) {
+        try {
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString();
+        } catch (CharacterCodingException e) {
+            throw new IllegalArgumentException(
+                    "The header '" + header + "' is not UTF-8. Encode it as text, for example in Base64.", e);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package io.tailrace.modulith;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.client.Event;
+import java.util.Collections;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.messaging.support.MessageBuilder;
+import org.springframework.modulith.events.EventExternalizationConfiguration;
+import org.springframework.modulith.events.EventExternalizationConfiguration.Router;
+import org.springframework.modulith.events.RoutingTarget;
+import org.springframework.modulith.events.core.EventSerializer;
+
+class EventConverterTest {
+    private static final Event EXPECTED = Event.of("tax.vat-rate-changed").json("19");
+
+    record VATRateChanged(int rate) {}
+
+    static class IdentitySerializer implements EventSerializer {
+        @Override
+        public Object serialize(Object event) {
+            return event;
+        }
+
+        @Override
+        public <T> T deserialize(Object serialized, Class<T> type) {
+            return type.cast(serialized);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"tax,tax.vat-rate-changed", "tax.v2,tax.vat-rate-changed.v2", "tax.Changed,tax.Changed", "a.b.v3,a.b.v3"
+    })
+    void derivesNameFromTarget(String target, String name) {
+        assertThat(EventConverter.name(target, VATRateChanged.class)).isEqualTo(name);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"audit,reserved", "tax.2026,begin with a letter", "tax.Events$Changed,hold only", "'',empty"})
+    void refusesInvalidTargetWithCauseAndFix(String target, String cause) {
+        assertThatThrownBy(() -> EventConverter.name(target, VATRateChanged.class))
+                .hasMessageContainingAll(target, "VATRateChanged", cause, "@Externalized");
+    }
+
+    @Test
+    void expressionsAndHeadersReadMappedEvent() {
+        assertThat(convert(route(RoutingTarget.forTarget("#{@topic}").andKey("#{#this + 1}"))
+                        .headers(Integer.class, rate -> Map.<String, Object>of("rate", rate))))
+                .isEqualTo(EXPECTED.key("20").header("rate", "19"));
+    }
+
+    @Test
+    void omitsAbsentKeysAndHeaders() {
+        var target = RoutingTarget.forTarget("#{@topic}");
+        assertThat(convert(route(target.withoutKey()))).isEqualTo(EXPECTED);
+        assertThat(convert(route(target.andKey("#{null}")))).isEqualTo(EXPECTED);
+        assertThat(convert(route(target.andKey("")))).isEqualTo(EXPECTED);
+        assertThat(convert(tax().headers(event -> Collections.singletonMap("region", null))))
+                .isEqualTo(EXPECTED);
+    }
+
+    @Test
+    void unwrapsMessage() {
+        var message = MessageBuilder.withPayload(7)
+                .setHeader("kafka_topic", "tax.reduced")
+                .setHeader("kafka_messageKey", "books")
+                .setHeader("region", new byte[] {'e', 'u'})
+                .build();
+        assertThat(convert(tax().mapping(event -> message)))
+                .isEqualTo(Event.of("tax.reduced")
+                        .key("books")
+                        .header("region", "eu")
+                        .json("7"));
+    }
+
+    @Test
+    void acceptsBinaryPayloadButNoBinaryHeader() {
+        byte[] bytes = {-1};
+        assertThat(convert(tax().mapping(event -> bytes)))
+                .isEqualTo(EXPECTED.binary(bytes, "application/octet-stream"));
+        assertThatThrownBy(() -> convert(tax().headers(event -> Map.<String, Object>of("digest", bytes))))
+                .hasMessageContainingAll("digest", "Base64");
+    }
+
+    private static Router tax() {
+        return route(RoutingTarget.forTarget("tax").withoutKey());
+    }
+
+    private static Router route(RoutingTarget target) {
+        return EventExternalizationConfiguration.externalizing()
+                .selectByType(VATRateChanged.class)
+                .mapping(VATRateChanged.class, VATRateChanged::rate)
+                .route(VATRateChanged.class, event -> target);
+    }
+
+    private static Event convert(Router router) {
+        var beans = new StaticListableBeanFactory(Map.<String, Object>of("topic", "tax"));
+        return new EventConverter(router.build(), new IdentitySerializer(), beans).convert(new VATRateChanged(19));
+    }
+}
