@@ -18,7 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets application tests inspect published events and scheduled commands, and run command handlers, without Kafka. It
@@ -42,11 +44,13 @@ public final class TailraceTesting {
     private final TableNames tables;
     private final Rows queries;
     private final TestCommandRunner runner;
+    private final @Nullable OrmSession session;
     private final TestClock clock = new TestClock();
 
     private TailraceTesting(Builder builder) {
         this.connection = builder.connection;
-        this.handlers = builder.handlers;
+        this.session = builder.session;
+        this.handlers = session == null ? builder.handlers : FlushInterceptor.addTo(builder.handlers, session);
         this.origin = builder.origin;
         this.tables = builder.tables;
         this.queries = new Rows(builder.tables);
@@ -127,7 +131,7 @@ public final class TailraceTesting {
                 previousCount = all.size();
                 for (Rows.Due row : queries.findDue(connection, clock.fixedTime())) {
                     if (handlers.find(row.name()).isPresent()) {
-                        runner.run(row, guard).ifPresent(all::add);
+                        runInSession(row, guard).ifPresent(all::add);
                     }
                 }
             }
@@ -166,10 +170,30 @@ public final class TailraceTesting {
                     "no handler is registered for '%s'; registered names: %s".formatted(row.name(), handlers.names()));
         }
         try (HandlerWatchdog guard = new HandlerWatchdog()) {
-            return runner.run(row, guard)
+            return runInSession(row, guard)
                     .orElseThrow(() -> new IllegalStateException(
                             "command %s (%s) cannot be run: %s".formatted(id, row.name(), runner.lastVerdict())));
         }
+    }
+
+    private Optional<Run> runInSession(Rows.Due row, HandlerWatchdog guard) throws SQLException {
+        if (session == null) {
+            return runner.run(row, guard);
+        }
+        // The test's own changes must precede the savepoint, or a failed run would undo them.
+        session.flush();
+        session.clear();
+        try {
+            return runner.run(row, guard);
+        } finally {
+            session.clear();
+        }
+    }
+
+    /** Prepares this instance for another test, after the rollback. The clock follows the system clock again. */
+    public void reset() {
+        clock.set(null);
+        runner.reset();
     }
 
     /** Returns the clock to pass to the code under test. It follows the system clock until it is set. */
@@ -232,6 +256,7 @@ public final class TailraceTesting {
 
         private final Connection connection;
         private TableNames tables = TableNames.DEFAULT;
+        private @Nullable OrmSession session;
         private Handlers handlers = Handlers.none();
         private OriginProvider origin = () -> Origin.NONE;
         private ExecutorConfig executor = new ExecutorConfig(
@@ -267,6 +292,12 @@ public final class TailraceTesting {
         /** Sets the retry policies and the handler timeout. The defaults are the same as an executor's. */
         public Builder executor(ExecutorConfig config) {
             this.executor = config;
+            return this;
+        }
+
+        /** Sets the ORM session through which the handlers write. Each run detaches the test's entities. */
+        public Builder session(OrmSession ormSession) {
+            this.session = ormSession;
             return this;
         }
 

@@ -18,7 +18,7 @@ final class TestClock extends Clock {
         return fixedTime;
     }
 
-    void set(Instant instant) {
+    void set(@Nullable Instant instant) {
         fixedTime = instant;
     }
 

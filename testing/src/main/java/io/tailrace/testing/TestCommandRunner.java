@@ -74,6 +74,11 @@ final class TestCommandRunner {
         this.clock = clock;
     }
 
+    void reset() {
+        places.clear();
+        lastPlace = null;
+    }
+
     Verdict lastVerdict() {
         return lastVerdict;
     }

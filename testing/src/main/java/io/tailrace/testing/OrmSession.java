@@ -1,0 +1,13 @@
+package io.tailrace.testing;
+
+import java.sql.SQLException;
+
+/** An ORM's session on the test's connection, such as a JPA entity manager. */
+public interface OrmSession {
+
+    /** Writes buffered changes. Called before each run, and after a successful handler, where an exception fails the run. */
+    void flush() throws SQLException;
+
+    /** Discards buffered changes and cached entities. Called before and after each run. */
+    void clear();
+}
