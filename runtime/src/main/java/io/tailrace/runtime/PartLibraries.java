@@ -15,20 +15,20 @@ final class PartLibraries {
 
     private PartLibraries() {}
 
-    static void require(PartType part) {
+    static void require(PartType part, ClassLoader loader) {
         switch (part) {
-            case ENGINE -> require("/io/tailrace/engine/CdcEngine.class", "cdc-engine");
-            case ROUTER -> require("/io/tailrace/router/OutboxRouter.class", "outbox-router");
+            case ENGINE -> require(loader, "io/tailrace/engine/CdcEngine.class", "cdc-engine");
+            case ROUTER -> require(loader, "io/tailrace/router/OutboxRouter.class", "outbox-router");
             case EXECUTOR -> {}
         }
     }
 
-    private static void require(String resource, String artifact) {
-        if (PartLibraries.class.getResource(resource) == null) {
+    private static void require(ClassLoader loader, String resource, String artifact) {
+        if (loader.getResource(resource) == null) {
             throw new StartRefused("a selected part is missing: add the dependency io.tailrace:" + artifact);
         }
         Properties kafka = new Properties();
-        try (InputStream in = PartLibraries.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+        try (InputStream in = loader.getResourceAsStream("kafka/kafka-version.properties")) {
             if (in != null) {
                 kafka.load(in);
             }

@@ -10,6 +10,7 @@ import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.config.TextFile;
@@ -47,13 +48,13 @@ public final class Tailrace implements AutoCloseable {
 
     private Tailrace(Builder settings) {
         config = settings.config;
-        settings.parts.forEach(PartLibraries::require);
+        settings.parts.forEach(part -> PartLibraries.require(part, Tailrace.class.getClassLoader()));
         ReloadingCredentials.allowConfiguredOAuth(config.kafka());
         meters.add(settings.registry);
         try {
             List<Part> created = settings.parts.stream()
                     .map(type ->
-                            type.create(config, settings.handlers, meters, Clock.systemUTC(), () -> engineStuck = true))
+                            type.create(config, settings.handlers, meters, settings.clock, () -> engineStuck = true))
                     .toList();
             parts = new RunningParts(created, RunningParts.stopTimeout(config)).start();
         } catch (RuntimeException e) {
@@ -65,7 +66,7 @@ public final class Tailrace implements AutoCloseable {
                 ? null
                 : new ConfigReloader(
                         () -> TextFile.read(file),
-                        text -> ConfigFile.read(file.toString(), text),
+                        text -> ConfigFile.read(file.toString(), text, settings.customizer),
                         config,
                         parts::reload,
                         ConfigReloader.POLL_INTERVAL);
@@ -78,7 +79,12 @@ public final class Tailrace implements AutoCloseable {
 
     /** Reads a YAML file. Its routes are reloaded when it changes. */
     public static Builder builder(Path file) {
-        return new Builder(ConfigFile.read(file), file);
+        return builder(file, root -> {});
+    }
+
+    /** Reads a YAML file and lets the application add settings, such as its connections. */
+    public static Builder builder(Path file, ConfigCustomizer customizer) {
+        return new Builder(ConfigFile.read(file.toString(), ConfigFile.readText(file), customizer), file, customizer);
     }
 
     /** Reads flat keys. Brackets hold list indexes and names with dots, as in {@code router.routes.rules[0].topic}. */
@@ -87,7 +93,7 @@ public final class Tailrace implements AutoCloseable {
     }
 
     public static Builder builder(TailraceConfig config) {
-        return new Builder(config, null);
+        return new Builder(config, null, root -> {});
     }
 
     /** Returns a client for the tables of the first source. */
@@ -125,13 +131,16 @@ public final class Tailrace implements AutoCloseable {
     public static final class Builder {
         private final TailraceConfig config;
         private final @Nullable Path file;
+        private final ConfigCustomizer customizer;
         private final Set<PartType> parts = EnumSet.of(PartType.EXECUTOR);
+        private Clock clock = Clock.systemUTC();
         private Handlers handlers = Handlers.none();
         private MeterRegistry registry = new SimpleMeterRegistry();
 
-        private Builder(TailraceConfig config, @Nullable Path file) {
+        private Builder(TailraceConfig config, @Nullable Path file, ConfigCustomizer customizer) {
             this.config = Objects.requireNonNull(config);
             this.file = file;
+            this.customizer = customizer;
         }
 
         public TailraceConfig config() {
@@ -152,6 +161,11 @@ public final class Tailrace implements AutoCloseable {
 
         public Builder meterRegistry(MeterRegistry target) {
             registry = Objects.requireNonNull(target);
+            return this;
+        }
+
+        Builder clock(Clock testClock) {
+            clock = testClock;
             return this;
         }
 

@@ -1,28 +1,42 @@
 package io.tailrace.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.client.Command;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +44,106 @@ import org.junit.jupiter.api.io.TempDir;
 class EmbeddingTest {
     @Test
     void runsAllPartsTwiceAndRemovesTheirMeters(Stack stack, @TempDir Path state) throws Exception {
+        List<Integer> handled = new CopyOnWriteArrayList<>();
+        MeterRegistry registry = new SimpleMeterRegistry();
+        Tailrace.Builder builder = Tailrace.builder(properties(stack, state))
+                .parts(PartType.values())
+                .meterRegistry(registry)
+                .handlers(Handlers.of(CommandHandler.of("count", Integer.class, (number, command) -> {
+                    handled.add(number);
+                    return Result.success();
+                })));
+        migrate(stack, builder.config());
+        try (Connection connection = stack.connect()) {
+            connection.setAutoCommit(false);
+            for (int round : List.of(1, 2)) {
+                try (Tailrace tailrace = builder.start()) {
+                    tailrace.client()
+                            .commands()
+                            .schedule(connection, Command.of("count").json(Integer.toString(round)));
+                    connection.commit();
+                    await().atMost(Duration.ofMinutes(2)).until(() -> handled.contains(round));
+                    assertThat(tailrace.health()).containsOnlyKeys("engine", "router", "executor");
+                    assertThat(registry.find("tailrace.engine.rows").counters()).isNotEmpty();
+                }
+                assertThat(registry.getMeters()).isEmpty();
+            }
+        }
+        assertThat(handled).containsExactly(1, 2);
+        assertThat(registry.isClosed()).isFalse();
+    }
+
+    @Test
+    void refusesUnknownKeysAndAMissingSchema(Stack stack, @TempDir Path state) {
+        Properties properties = properties(stack, state);
+        MeterRegistry registry = new SimpleMeterRegistry();
+        assertThatThrownBy(Tailrace.builder(properties).meterRegistry(registry)::start)
+                .isInstanceOf(StartRefused.class)
+                .hasMessageContaining("db migrate");
+        assertThat(registry.getMeters()).isEmpty();
+        properties.put("executor.worker", 1);
+        assertThatThrownBy(() -> Tailrace.builder(properties))
+                .isInstanceOf(InvalidConfigException.class)
+                .hasMessageContaining("workers");
+    }
+
+    @Test
+    void refusesMissingPartsAndOtherKafkaVersions(@TempDir Path jar) throws Exception {
+        try (var loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, null)) {
+            assertThatThrownBy(() -> PartLibraries.require(PartType.ROUTER, loader))
+                    .hasMessageContaining("io.tailrace:outbox-router");
+            Files.createFile(
+                    Files.createDirectories(jar.resolve("io/tailrace/engine")).resolve("CdcEngine.class"));
+            Files.writeString(
+                    Files.createDirectory(jar.resolve("kafka")).resolve("kafka-version.properties"), "version=3.9.2");
+            assertThatThrownBy(() -> PartLibraries.require(PartType.ENGINE, loader))
+                    .hasMessageContaining("set kafka.version");
+            PartLibraries.require(PartType.EXECUTOR, loader);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void stuckEngineFailsWithoutHaltingTheJvm(Stack stack, @TempDir Path state) throws Exception {
+        var blocked = new CompletableFuture<Boolean>();
+        var released = new CompletableFuture<Boolean>();
+        InstantSource blocking = () -> {
+            if (StackWalker.getInstance()
+                    .walk(frames ->
+                            frames.anyMatch(frame -> frame.getClassName().startsWith("io.debezium.")))) {
+                blocked.complete(true);
+                released.join();
+            }
+            return Instant.now();
+        };
+        Properties properties = properties(stack, state);
+        properties.put("engine.stop-timeout", "1s");
+        var builder = Tailrace.builder(properties).parts(PartType.ENGINE).clock(blocking.withZone(ZoneOffset.UTC));
+        migrate(stack, builder.config());
+        try (Tailrace tailrace = builder.start()) {
+            stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('in.batch')");
+            blocked.get(2, TimeUnit.MINUTES);
+            tailrace.close();
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(tailrace.health().values())
+                            .extracting(Health::state)
+                            .containsExactly(Health.State.FAILED));
+        } finally {
+            released.complete(true);
+        }
+    }
+
+    private static void migrate(Stack stack, TailraceConfig config) throws SQLException {
+        try (Connection connection = stack.connect()) {
+            Schema.migrate(
+                    connection,
+                    config.source().tables(),
+                    Scope.ALL,
+                    Ownership.of(config.namespace(), config.source().name()));
+        }
+    }
+
+    private static Properties properties(Stack stack, Path state) {
         Properties properties = new Properties();
         properties.putAll(Map.<String, Object>of(
                 "namespace",
@@ -52,37 +166,6 @@ class EmbeddingTest {
                 1,
                 "router.state-directory",
                 state));
-        List<Integer> handled = new CopyOnWriteArrayList<>();
-        MeterRegistry registry = new SimpleMeterRegistry();
-        Tailrace.Builder builder = Tailrace.builder(properties)
-                .parts(PartType.values())
-                .meterRegistry(registry)
-                .handlers(Handlers.of(CommandHandler.of("count", Integer.class, (number, command) -> {
-                    handled.add(number);
-                    return Result.success();
-                })));
-        TailraceConfig config = builder.config();
-        try (Connection connection = stack.connect()) {
-            Schema.migrate(
-                    connection,
-                    config.source().tables(),
-                    Scope.ALL,
-                    Ownership.of(config.namespace(), config.source().name()));
-            connection.setAutoCommit(false);
-            for (int round : List.of(1, 2)) {
-                try (Tailrace tailrace = builder.start()) {
-                    tailrace.client()
-                            .commands()
-                            .schedule(connection, Command.of("count").json(Integer.toString(round)));
-                    connection.commit();
-                    await().atMost(Duration.ofMinutes(2)).until(() -> handled.contains(round));
-                    assertThat(tailrace.health()).containsOnlyKeys("engine", "router", "executor");
-                    assertThat(registry.find("tailrace.engine.rows").counters()).isNotEmpty();
-                }
-                assertThat(registry.getMeters()).isEmpty();
-            }
-        }
-        assertThat(handled).containsExactly(1, 2);
-        assertThat(registry.isClosed()).isFalse();
+        return properties;
     }
 }

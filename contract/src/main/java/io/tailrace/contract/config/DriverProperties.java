@@ -55,7 +55,7 @@ public final class DriverProperties {
      *
      * @param configured the names of all configured properties
      */
-    static Optional<String> validate(String name, Set<String> configured) {
+    public static Optional<String> validate(String name, Set<String> configured) {
         for (Map.Entry<String, Set<String>> forbidden : FORBIDDEN_BY_REASON.entrySet()) {
             if (forbidden.getValue().stream().anyMatch(name::equalsIgnoreCase)) {
                 return Optional.of("cannot be set here: " + forbidden.getKey());

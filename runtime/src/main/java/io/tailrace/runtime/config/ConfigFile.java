@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -40,6 +41,13 @@ public final class ConfigFile {
 
     public static TailraceConfig read(String name, String text) {
         return read(name, YamlTree.parse(name, text));
+    }
+
+    public static TailraceConfig read(String name, String text, ConfigCustomizer customizer) {
+        YamlTree tree = YamlTree.parse(name, text);
+        Map<String, Object> root = new LinkedHashMap<>(tree.root());
+        customizer.customize(root);
+        return read(name, new YamlTree(root, tree.lines()));
     }
 
     /** Reads flat keys, such as {@code router.routes.rules[0].topic}. */
