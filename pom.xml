@@ -30,6 +30,7 @@
     <module>runtime</module>
     <module>spring/boot</module>
     <module>spring/modulith</module>
+    <module>spring/boot3</module>
     <module>spring/starter</module>
     <module>spring/starter-executor</module>
     <module>embedded</module>
@@ -721,6 +722,11 @@
         <artifactId>spotless-maven-plugin</artifactId>
         <configuration>
           <java>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+              <!-- Matches in the root project. The examples are not modules. -->
+              <include>examples/*/src/*/java/**/*.java</include>
+            </includes>
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>
             </palantirJavaFormat>

@@ -67,7 +67,7 @@ class ArchitectureTest {
             Map.entry("testing", Set.of("contract", "client", "executor")),
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
-            Map.entry("spring", Set.of("contract", "client", "executor", "runtime")),
+            Map.entry("spring", Set.of("contract", "client", "postgres", "executor", "jackson3", "testing", "runtime")),
             Map.entry("modulith", Set.of("contract", "client", "spring")),
             Map.entry("embedded", Set.of()),
             Map.entry("testkit", Set.of("embedded")),

@@ -2,7 +2,9 @@ package io.tailrace.spring;
 
 import io.tailrace.executor.handler.Transactions;
 import java.sql.Connection;
+import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.postgresql.PGConnection;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -28,6 +30,10 @@ public final class SpringTransactions implements Transactions {
     public SpringTransactions(DataSource dataSource, PlatformTransactionManager manager) {
         this.dataSource = dataSource;
         this.manager = manager;
+    }
+
+    DataSource dataSource() {
+        return dataSource;
     }
 
     @Override
@@ -97,7 +103,24 @@ public final class SpringTransactions implements Transactions {
         @Override
         public void close() {
             if (!status.isCompleted()) {
-                manager.rollback(status);
+                try {
+                    evictIfDemoted();
+                } finally {
+                    manager.rollback(status);
+                }
+            }
+        }
+
+        /** After a switchover, pooled connections still reach the old primary. The driver knows these values without a query. */
+        private void evictIfDemoted() {
+            try {
+                PGConnection driver = connection.unwrap(PGConnection.class);
+                if ("on".equals(driver.getParameterStatus("in_hot_standby"))
+                        || "on".equals(driver.getParameterStatus("default_transaction_read_only"))) {
+                    HikariPools.evictAll(dataSource);
+                }
+            } catch (SQLException closed) {
+                // The pool replaces broken connections by itself.
             }
         }
 

@@ -1,29 +1,54 @@
 package io.tailrace.spring;
 
+import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Origin;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /** Provides a {@link TailraceTemplate} for the application's primary data source and transaction manager. */
 @AutoConfiguration(
         afterName = {
+            "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration",
+            "org.springframework.boot.jackson2.autoconfigure.Jackson2AutoConfiguration",
+            "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration"
         })
 @ConditionalOnProperty(name = "tailrace.enabled", matchIfMissing = true)
 @ConditionalOnSingleCandidate(DataSource.class)
+@EnableConfigurationProperties(TailraceProperties.class)
+@Import({
+    OriginConfigurations.FromSecurity.class,
+    OriginConfigurations.FromHandler.class,
+    OriginConfigurations.FromTracer.class,
+    PayloadWriterConfigurations.Jackson3.class,
+    PayloadWriterConfigurations.Jackson2.class
+})
 public class TailraceAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
-    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config) {
-        TailraceClient.Builder client = TailraceClient.builder();
+    OriginProvider tailraceOrigin(ObjectProvider<OriginConfigurations.OriginDecorator> decorators) {
+        OriginProvider origin = () -> Origin.NONE;
+        for (var decorator : decorators.orderedStream().toList()) {
+            origin = decorator.decorate(origin);
+        }
+        return origin;
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config, OriginProvider origin) {
+        TailraceClient.Builder client = TailraceClient.builder().origin(origin);
         config.ifAvailable(given -> client.tables(given.sources().get(0).tables())
                 .outboxMode(given.outbox().mode()));
         return client.build();
@@ -32,7 +57,13 @@ public class TailraceAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     TailraceTemplate tailraceTemplate(
-            TailraceClient client, DataSource dataSource, PlatformTransactionManager manager) {
-        return new TailraceTemplate(client, dataSource, manager);
+            TailraceClient client,
+            DataSource dataSource,
+            PlatformTransactionManager manager,
+            ObjectProvider<PayloadWriter> writers) {
+        PayloadWriter writer = writers.getIfAvailable();
+        return writer == null
+                ? new TailraceTemplate(client, dataSource, manager)
+                : new TailraceTemplate(client, dataSource, manager, writer);
     }
 }

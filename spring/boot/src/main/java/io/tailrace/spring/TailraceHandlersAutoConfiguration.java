@@ -5,6 +5,7 @@ import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.handler.Upcaster;
 import javax.sql.DataSource;
@@ -14,12 +15,14 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /** Collects handler, interceptor and upcaster beans in their {@code @Order}. */
 @AutoConfiguration(after = TailraceAutoConfiguration.class)
 @ConditionalOnClass(Handlers.class)
 @ConditionalOnBean(TailraceTemplate.class)
+@Import({PayloadCodecConfigurations.Jackson3.class, PayloadCodecConfigurations.Jackson2.class})
 public class TailraceHandlersAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(Transactions.class)
@@ -36,6 +39,7 @@ public class TailraceHandlersAutoConfiguration {
         beans.getBeanProvider(CommandInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(EventInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(Upcaster.class).orderedStream().forEach(builder::add);
+        beans.getBeanProvider(PayloadCodec.class).ifAvailable(builder::payloadCodec);
         return builder.build();
     }
 }

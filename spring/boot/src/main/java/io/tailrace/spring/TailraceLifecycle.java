@@ -9,15 +9,22 @@ import org.springframework.context.SmartLifecycle;
 /** Starts Tailrace after the application's other beans, and stops it before them. Thread-safe. */
 public final class TailraceLifecycle implements SmartLifecycle {
     private final Tailrace.Builder builder;
+    private final Runnable startCheck;
     private volatile @Nullable Tailrace running;
 
     public TailraceLifecycle(Tailrace.Builder builder) {
+        this(builder, () -> {});
+    }
+
+    TailraceLifecycle(Tailrace.Builder builder, Runnable startCheck) {
+        this.startCheck = startCheck;
         this.builder = builder;
     }
 
     @Override
     public synchronized void start() {
         if (running == null) {
+            startCheck.run();
             running = builder.start();
         }
     }
@@ -34,6 +41,11 @@ public final class TailraceLifecycle implements SmartLifecycle {
     @Override
     public boolean isRunning() {
         return running != null;
+    }
+
+    /** Whether a part has failed permanently. An outage of Kafka does not count, because it must not take the application out of service. */
+    public boolean hasFailed() {
+        return health().values().stream().anyMatch(part -> part.state() == Health.State.FAILED);
     }
 
     /** Returns the health by part name; empty while Tailrace is stopped. */

@@ -1,10 +1,13 @@
 package io.tailrace.spring;
 
 import io.tailrace.client.Command;
+import io.tailrace.client.CommandChange;
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
@@ -23,14 +26,40 @@ public class TailraceTemplate {
     private final DataSource dataSource;
     private final JdbcTemplate jdbc;
     private final TransactionTemplate mandatory;
+    private final PayloadWriter payloads;
 
     /** Creates a template. The manager must manage the transactions of this data source. */
     public TailraceTemplate(TailraceClient client, DataSource dataSource, PlatformTransactionManager manager) {
+        this(client, dataSource, manager, payload -> {
+            throw new IllegalStateException(
+                    "No JSON mapper is available for " + payload.getClass().getName()
+                            + ". Add Boot's JSON starter, mark one Jackson mapper bean @Primary, or declare a PayloadWriter bean.");
+        });
+    }
+
+    /** Creates a template that also supports {@link #toJson}. */
+    public TailraceTemplate(
+            TailraceClient client, DataSource dataSource, PlatformTransactionManager manager, PayloadWriter payloads) {
+        this.payloads = payloads;
         this.client = client;
         this.dataSource = dataSource;
         jdbc = new JdbcTemplate(dataSource);
         mandatory = new TransactionTemplate(manager);
         mandatory.setPropagationBehavior(TransactionDefinition.PROPAGATION_MANDATORY);
+    }
+
+    /**
+     * Converts a payload with the application's mapper, as in {@code Event.of(name).json(tailrace.toJson(order))}. Needs no
+     * transaction. A string becomes a JSON string.
+     *
+     * @throws IllegalStateException if the application has no mapper
+     */
+    public String toJson(Object payload) {
+        try {
+            return payloads.write(payload);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(payload.getClass().getName() + " cannot be written as JSON", e);
+        }
     }
 
     /** Publishes the event and returns its id. */
@@ -53,7 +82,47 @@ public class TailraceTemplate {
         return write(connection -> client.commands().schedule(connection, command, runAt));
     }
 
-    private UUID write(ConnectionCallback<UUID> insert) {
+    /** Publishes the events as one batch and returns their ids in order. */
+    public List<UUID> publishAll(List<Event> events) {
+        return write(connection -> client.outbox().publishAll(connection, events));
+    }
+
+    /** Schedules the commands as one batch and returns their ids in order. */
+    public List<UUID> scheduleAll(List<Command> commands) {
+        return write(connection -> client.commands().scheduleAll(connection, commands));
+    }
+
+    /** Schedules a batch to run after the delay. */
+    public List<UUID> scheduleAll(List<Command> commands, Duration delay) {
+        return write(connection -> client.commands().scheduleAll(connection, commands, delay));
+    }
+
+    /** Schedules a batch to run at the given time. */
+    public List<UUID> scheduleAll(List<Command> commands, Instant runAt) {
+        return write(connection -> client.commands().scheduleAll(connection, commands, runAt));
+    }
+
+    /** Cancels a pending command. The result says whether that was still possible. */
+    public CommandChange cancel(UUID id) {
+        return write(connection -> client.commands().cancel(connection, id));
+    }
+
+    /** Moves a pending command to the given time. */
+    public CommandChange reschedule(UUID id, Instant runAt) {
+        return write(connection -> client.commands().reschedule(connection, id, runAt));
+    }
+
+    /** Makes a pending command due after the delay, counted from now. */
+    public CommandChange reschedule(UUID id, Duration delay) {
+        return write(connection -> client.commands().reschedule(connection, id, delay));
+    }
+
+    /** Makes a pending command due now. */
+    public CommandChange runNow(UUID id) {
+        return write(connection -> client.commands().runNow(connection, id));
+    }
+
+    private <T> T write(ConnectionCallback<T> statement) {
         if (!TransactionSynchronizationManager.isActualTransactionActive()
                 || !TransactionSynchronizationManager.hasResource(dataSource)) {
             throw new IllegalTransactionStateException("No transaction is active on Tailrace's DataSource. "
@@ -66,6 +135,6 @@ public class TailraceTemplate {
         }
         // An ORM's buffered writes must take their row locks before the insert.
         mandatory.executeWithoutResult(TransactionStatus::flush);
-        return Objects.requireNonNull(jdbc.execute(insert));
+        return Objects.requireNonNull(jdbc.execute(statement));
     }
 }

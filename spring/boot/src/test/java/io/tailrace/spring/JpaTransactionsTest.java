@@ -47,16 +47,22 @@ class JpaTransactionsTest {
         @Id
         int id;
 
+        int count;
+
         Effect() {}
 
         Effect(int id) {
             this.id = id;
         }
+
+        void increment() {
+            count++;
+        }
     }
 
     @BeforeEach
     void open(Stack stack) throws SQLException {
-        stack.execute("CREATE TABLE effect (id int PRIMARY KEY CHECK (id > 0))");
+        stack.execute("CREATE TABLE effect (id int PRIMARY KEY CHECK (id > 0), count int)");
         source = dataSource(stack);
         factory.setDataSource(source);
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
@@ -135,6 +141,28 @@ class JpaTransactionsTest {
             assertThatThrownBy(transaction::commit).isInstanceOf(UnexpectedRollbackException.class);
         }
         assertThat(effects()).isEqualTo(List.of(2));
+    }
+
+    /** Spring must not apply the inner settings, which PostgreSQL refuses after the claim. */
+    @Test
+    void lazyEntityFromReadOnlyServiceIsLoadedAndSaved(Stack stack) throws SQLException {
+        stack.execute("INSERT INTO effect VALUES (1, 5)");
+        var service = new TransactionTemplate(manager);
+        service.setReadOnly(true);
+        service.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE);
+        try (var transaction = transactions.begin(source)) {
+            assertThat(effects()).hasSize(1);
+            Effect lazy = Objects.requireNonNull(service.execute(status -> entities.getReference(Effect.class, 1)));
+            assertThat(entities.getEntityManagerFactory()
+                            .getPersistenceUnitUtil()
+                            .isLoaded(lazy))
+                    .isFalse();
+            lazy.increment();
+            transaction.flush();
+            transaction.commit();
+        }
+        assertThat(new JdbcTemplate(source).queryForObject("SELECT count FROM effect", Integer.class))
+                .isEqualTo(6);
     }
 
     @Test

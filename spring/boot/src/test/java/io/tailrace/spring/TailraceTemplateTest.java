@@ -23,7 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -36,8 +36,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 class TailraceTemplateTest {
     private static final Event EVENT = Event.of("sales.order-placed").key("order-1");
 
-    // The example shop tests the running executor.
-    @EnableAutoConfiguration(exclude = TailraceRuntimeAutoConfiguration.class)
+    @ImportAutoConfiguration({TailraceAutoConfiguration.class, TailraceHandlersAutoConfiguration.class})
     static class Application {}
 
     @Test

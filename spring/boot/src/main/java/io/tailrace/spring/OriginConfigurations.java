@@ -1,0 +1,98 @@
+package io.tailrace.spring;
+
+import io.micrometer.tracing.TraceContext;
+import io.micrometer.tracing.Tracer;
+import io.tailrace.client.OriginProvider;
+import io.tailrace.contract.record.Origin;
+import io.tailrace.executor.handler.RunningCommand;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.annotation.Order;
+import org.springframework.security.authentication.AnonymousAuthenticationToken;
+import org.springframework.security.core.Authentication;
+import org.springframework.security.core.context.SecurityContextHolder;
+
+/** Builds the default origin from the libraries that the application has. */
+final class OriginConfigurations {
+    private OriginConfigurations() {}
+
+    /** Wraps the provider built so far. */
+    interface OriginDecorator {
+        OriginProvider decorate(OriginProvider inner);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(SecurityContextHolder.class)
+    static class FromSecurity {
+        @Bean
+        @Order(1)
+        OriginDecorator tailraceSecurityOrigin() {
+            return inner -> () -> {
+                Authentication user = SecurityContextHolder.getContext().getAuthentication();
+                if (user == null || !user.isAuthenticated() || user instanceof AnonymousAuthenticationToken) {
+                    return inner.current();
+                }
+                // A comma would split one authority into two roles.
+                String roles = user.getAuthorities().stream()
+                        .map(authority -> Objects.toString(authority.getAuthority(), ""))
+                        .filter(role -> !role.isEmpty() && !role.contains(",") && role.length() <= Origin.MAX_ROLES)
+                        .collect(Collectors.joining(","));
+                // A long name must not fail the transaction, and a shortened one could be another user's.
+                String name = user.getName();
+                return new Origin(
+                        null,
+                        name == null || name.length() > Origin.MAX_ID ? null : name,
+                        roles.isEmpty() ? null : roles,
+                        null,
+                        null,
+                        null);
+            };
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(RunningCommand.class)
+    static class FromHandler {
+        @Bean
+        @Order(2)
+        OriginDecorator tailraceHandlerOrigin() {
+            return RunningCommand::originOr;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(Tracer.class)
+    static class FromTracer {
+        @Bean
+        @Order(3)
+        OriginDecorator tailraceTracerOrigin(ObjectProvider<Tracer> tracers) {
+            Tracer tracer = tracers.getIfUnique();
+            return inner -> tracer == null
+                    ? inner
+                    : () -> withTrace(
+                            inner.current(), tracer.currentTraceContext().context());
+        }
+
+        static Origin withTrace(Origin origin, @Nullable TraceContext trace) {
+            if (origin.traceparent() != null || trace == null || trace.traceId().matches("0*")) {
+                return origin;
+            }
+            // B3 trace ids may have only 64 bits.
+            String traceparent = "00-%32s-%s-%s"
+                    .formatted(trace.traceId(), trace.spanId(), Boolean.TRUE.equals(trace.sampled()) ? "01" : "00")
+                    .replace(' ', '0');
+            return new Origin(
+                    origin.tenantId(),
+                    origin.userId(),
+                    origin.userRoles(),
+                    origin.correlationId(),
+                    origin.causationId(),
+                    traceparent);
+        }
+    }
+}

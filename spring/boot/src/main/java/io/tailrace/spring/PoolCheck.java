@@ -1,0 +1,94 @@
+package io.tailrace.spring;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.executor.claim.CommandTable;
+import io.tailrace.executor.claim.InboxTable;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.SessionSettings;
+import io.tailrace.postgres.Sessions;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import javax.sql.DataSource;
+
+/** Checks the application's pool at startup. Claims run on its connections, and treat a row that they cannot see as deleted. */
+final class PoolCheck {
+    private static final System.Logger LOG = System.getLogger(PoolCheck.class.getName());
+    private static final String TRY_LOCK = "SELECT pg_catalog.pg_try_advisory_xact_lock(?)";
+
+    private PoolCheck() {}
+
+    /** @throws StartRefused if the pool is unsuitable, or the database cannot be reached */
+    static void run(TailraceConfig config, Handlers handlers, DataSource pool) {
+        if (config.sources().size() > 1) {
+            throw new StartRefused(
+                    "tailrace.config has several sources, but handlers use one DataSource: configure its database as the only source");
+        }
+        List<SubscriptionConfig> subscriptions = config.subscriptions().stream()
+                .filter(subscription -> handlers.events().subscriptions().contains(subscription.name()))
+                .toList();
+        List<String> problems = new ArrayList<>();
+        try (Connection connection = pool.getConnection()) {
+            boolean autoCommit = connection.getAutoCommit();
+            connection.setAutoCommit(false);
+            try {
+                Sql.run(connection, SessionSettings.transactionSql(SessionPurpose.WORKER, false));
+                requireSameDatabase(config.source(), connection);
+                TableNames tables = config.source().tables();
+                Duration timeout = config.executor().handlerTimeout();
+                problems.addAll(new CommandTable(tables, timeout).checkRequirements(connection));
+                if (!subscriptions.isEmpty()) {
+                    problems.addAll(
+                            new InboxTable(subscriptions.get(0).name(), tables, timeout).checkRequirements(connection));
+                }
+            } finally {
+                connection.rollback();
+                connection.setAutoCommit(autoCommit);
+            }
+            if (connection.getNetworkTimeout() == 0) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "The DataSource has no socket timeout, so a lost server can block handlers. Set the driver's socketTimeout above executor.handler-timeout.");
+            }
+        } catch (SQLException e) {
+            throw new StartRefused(
+                    "the DataSource cannot be checked; the source database must be available at startup: "
+                            + e.getMessage());
+        }
+        int workers = config.executor().workers()
+                + subscriptions.stream().mapToInt(SubscriptionConfig::workers).sum();
+        int size = HikariPools.maximumSize(pool);
+        if (size <= workers) {
+            problems.add(
+                    ("%d workers can take all %d connections of the DataSource: set spring.datasource.hikari.maximum-pool-size"
+                                    + " above %1$d, or lower the workers of the executor and its subscriptions")
+                            .formatted(workers, size));
+        }
+        if (!problems.isEmpty()) {
+            throw new StartRefused(problems);
+        }
+    }
+
+    /** An advisory lock conflicts only within one database of one server. A system identifier would also match clones and standbys. */
+    private static void requireSameDatabase(SourceConfig source, Connection pooled) throws SQLException {
+        long key = UUID.randomUUID().getLeastSignificantBits();
+        try (Connection configured =
+                Sessions.of(source, SessionPurpose.OPERATOR).open()) {
+            if (Sql.isTrue(pooled, TRY_LOCK, key) && Sql.isTrue(configured, TRY_LOCK, key)) {
+                throw new StartRefused(
+                        ("the DataSource does not connect to the source database %s on %s:%s: correct spring.datasource.url,"
+                                        + " or remove the source's address from tailrace.config")
+                                .formatted(source.database(), source.host(), source.port()));
+            }
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package io.tailrace.spring;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.DriverProperties;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.Driver;
+import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
+import org.springframework.boot.ssl.SslBundle;
+
+/**
+ * Adds Boot's connection details to Tailrace's configuration. Public for the Boot 3 module only.
+ *
+ * <p>Details from Spring's properties apply if the file has no address. Any other details, such as a service connection,
+ * replace the file's address and credentials, so that a test never reaches the servers of a production file.
+ */
+public final class SpringConnections {
+    private static final Map<String, String> ADDRESS_KEYS =
+            Map.of("PGHOST", "host", "PGPORT", "port", "PGDBNAME", "database");
+    private static final Set<String> LOGIN_KEYS =
+            Set.of("user", "password", "sslmode", "sslrootcert", "sslcert", "sslkey", "sslpassword");
+    private static final String KAFKA_SECURITY = "(ssl|sasl|security)\\..*";
+
+    private SpringConnections() {}
+
+    /** Fills the section {@code source}. */
+    public static void addJdbc(
+            Map<String, Object> root,
+            ConnectionDetails details,
+            String url,
+            @Nullable String user,
+            @Nullable String password,
+            DataSource pool) {
+        if (root.get("sources") instanceof List<?> list
+                && list.size() == 1
+                && !root.containsKey("source")
+                && !isFromProperties(details)) {
+            root.remove("sources");
+            root.put("source", copy(list.get(0)));
+        }
+        Map<String, Object> source = copy(root.get("source"));
+        if (!isFromProperties(details)) {
+            source.keySet()
+                    .removeIf(key ->
+                            ADDRESS_KEYS.containsValue(key) || LOGIN_KEYS.contains(key) || key.equals("properties"));
+        }
+        if (root.containsKey("sources") || ADDRESS_KEYS.values().stream().anyMatch(source::containsKey)) {
+            return;
+        }
+        Properties driver = parse(url, user, password, pool);
+        if (source.containsKey("user")) {
+            driver.remove("password");
+        }
+        Map<String, Object> properties = copy(source.get("properties"));
+        for (String name : driver.stringPropertyNames()) {
+            String value = escape(driver.getProperty(name));
+            if (ADDRESS_KEYS.containsKey(name) || LOGIN_KEYS.contains(name)) {
+                source.putIfAbsent(ADDRESS_KEYS.getOrDefault(name, name), value);
+            } else if (DriverProperties.validate(name, driver.stringPropertyNames())
+                    .isEmpty()) {
+                properties.putIfAbsent(name, value);
+            }
+        }
+        source.put("properties", properties);
+        root.put("source", source);
+    }
+
+    private static Properties parse(String url, @Nullable String user, @Nullable String password, DataSource pool) {
+        Properties defaults = new Properties();
+        if (user != null) {
+            defaults.put("user", user);
+        }
+        if (password != null) {
+            defaults.put("password", password);
+        }
+        HikariPools.driverProperties(pool).forEach((name, value) -> defaults.put(name, value.toString()));
+        Properties driver = Driver.parseURL(url, defaults);
+        if (driver == null || driver.getProperty("PGHOST", "").contains(",") || driver.containsKey("socketFactory")) {
+            // The URL may contain a password.
+            throw new StartRefused(
+                    "the DataSource's URL is not a jdbc:postgresql URL with one host and no socketFactory: set source.host, source.database and source.user in tailrace.config");
+        }
+        if (driver.getProperty("ssl", "false").matches("(?i)true|")) {
+            driver.putIfAbsent("sslmode", "verify-full");
+        }
+        return driver;
+    }
+
+    /** Fills the section {@code kafka}. Of the client properties, only the security settings are used. */
+    public static void addKafka(
+            Map<String, Object> root,
+            ConnectionDetails details,
+            List<String> servers,
+            @Nullable String protocol,
+            @Nullable SslBundle bundle,
+            Map<String, Object> clientProperties) {
+        Map<String, Object> kafka = copy(root.get("kafka"));
+        Map<String, Object> properties = copy(kafka.get("properties"));
+        if (!isFromProperties(details)) {
+            properties.keySet().removeIf(name -> name.matches(KAFKA_SECURITY));
+        } else if (kafka.containsKey("bootstrap-servers")) {
+            return;
+        }
+        Map<String, Object> security = new LinkedHashMap<>(clientProperties);
+        security.keySet().removeIf(name -> !name.matches(KAFKA_SECURITY));
+        if (protocol != null && !protocol.isEmpty()) {
+            security.put("security.protocol", protocol);
+        }
+        if (bundle != null) {
+            security.keySet().removeIf(name -> name.matches("ssl\\.(key|keystore|truststore|engine)\\..*"));
+            security.putAll(KafkaSslProperties.of(bundle));
+        }
+        security.forEach((name, value) -> properties.putIfAbsent(name, escape(value.toString())));
+        kafka.put("bootstrap-servers", String.join(",", servers));
+        kafka.put("properties", properties);
+        root.put("kafka", kafka);
+    }
+
+    /** Boot's property adapters are not public. */
+    private static boolean isFromProperties(ConnectionDetails details) {
+        return details.getClass().getName().matches("org\\.springframework\\.boot\\..*\\.Properties\\w+");
+    }
+
+    /** Spring has resolved its placeholders already. */
+    private static String escape(String value) {
+        return value.replace("${", "$${");
+    }
+
+    private static Map<String, Object> copy(@Nullable Object section) {
+        Map<String, Object> copy = new LinkedHashMap<>();
+        if (section instanceof Map<?, ?> map) {
+            map.forEach((key, value) -> copy.put(String.valueOf(key), value));
+        } else if (section != null && !section.equals("")) {
+            throw new StartRefused(
+                    "source, kafka and their properties in tailrace.config must contain keys, not a value or a list");
+        }
+        return copy;
+    }
+}

@@ -1,0 +1,71 @@
+package io.tailrace.spring;
+
+import io.tailrace.runtime.Tailrace;
+import io.tailrace.runtime.config.ConfigCustomizer;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails;
+import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
+import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.annotation.Order;
+
+/** Adapts Boot 4's connection details and health API, whose packages differ between Boot 3 and 4. */
+@AutoConfiguration(after = TailraceRuntimeAutoConfiguration.class)
+@ConditionalOnClass(Tailrace.class)
+@ConditionalOnBean(TailraceLifecycle.class)
+public class TailraceBoot4AutoConfiguration {
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(JdbcConnectionDetails.class)
+    static class JdbcConfiguration {
+        @Bean
+        @Order(0)
+        ConfigCustomizer tailraceJdbcConnection(ObjectProvider<JdbcConnectionDetails> details, DataSource pool) {
+            return root -> details.ifUnique(jdbc -> SpringConnections.addJdbc(
+                    root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool));
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(KafkaConnectionDetails.class)
+    static class KafkaConfiguration {
+        @Bean
+        @Order(0)
+        ConfigCustomizer tailraceKafkaConnection(
+                ObjectProvider<KafkaConnectionDetails> details, ObjectProvider<KafkaProperties> properties) {
+            return root -> details.ifUnique(kafka -> {
+                var admin = kafka.getAdmin();
+                KafkaProperties client = properties.getIfUnique();
+                SpringConnections.addKafka(
+                        root,
+                        kafka,
+                        admin.getBootstrapServers(),
+                        admin.getSecurityProtocol(),
+                        admin.getSslBundle(),
+                        client == null ? Map.of() : client.buildAdminProperties());
+            });
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
+    static class HealthConfiguration {
+        @Bean
+        @ConditionalOnEnabledHealthIndicator("tailrace")
+        @ConditionalOnMissingBean(name = "tailraceHealthIndicator")
+        HealthIndicator tailraceHealthIndicator(TailraceLifecycle tailrace) {
+            return () -> (tailrace.hasFailed() ? Health.down() : Health.up())
+                    .withDetails(tailrace.health())
+                    .build();
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.tailrace.spring;
+
+import java.util.Set;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The properties under {@code tailrace}. All other settings belong in the configuration file.
+ *
+ * @param enabled whether to create Tailrace's beans
+ * @param config a path or resource location of the configuration file
+ * @param parts the parts that run in this application; may be empty
+ */
+@ConfigurationProperties(prefix = "tailrace", ignoreUnknownFields = false)
+public record TailraceProperties(
+        @DefaultValue("true") boolean enabled,
+        @DefaultValue("classpath:tailrace.yml") String config,
+        @DefaultValue("executor") Set<Part> parts) {
+
+    /** Repeats the runtime's part types, because an application that only publishes lacks the runtime. */
+    public enum Part {
+        ENGINE,
+        ROUTER,
+        EXECUTOR
+    }
+}

@@ -1,0 +1,5 @@
+/** Runs handlers in Spring's test transaction. Needs the dependency {@code io.tailrace:testing}. */
+@NullMarked
+package io.tailrace.spring.test;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,3 @@
+namespace: shop
+kafka:
+  bootstrap-servers: kafka.invalid:9092
