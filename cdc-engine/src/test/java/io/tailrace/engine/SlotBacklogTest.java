@@ -11,9 +11,11 @@ import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.engine.recovery.RecoveryRequest.RecoveryMode;
+import io.tailrace.schema.Schema;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
@@ -61,6 +63,49 @@ class SlotBacklogTest {
         for (int attempt = 0; attempt < 2; attempt++) {
             RefusalTest.assertRefused(stack, config(stack, 3, 64 << 10), "topics.max-message-bytes", "emit");
             RefusalTest.awaitNoSessions(stack);
+        }
+    }
+
+    @Tag("ci")
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void refusesSizeLimitThatMigrationLoweredBeforeFirstStart(boolean wasRaised, Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        int lowered = wasRaised ? 1 << 20 : 64 << 10;
+        TailraceConfig config = config(stack, 3, lowered);
+        String alter = "ALTER DATABASE " + stack.database();
+        if (wasRaised) {
+            stack.execute(
+                    alter + " SET tailrace.max_message_bytes = 2000000",
+                    Schema.recordLimitScript(config.source().tables(), 2 << 20));
+        }
+        stack.execute(
+                "SELECT tailrace.emit('a.b', 'k', to_json(repeat('x', %d)))".formatted(lowered),
+                alter + " RESET tailrace.max_message_bytes",
+                Schema.recordLimitScript(config.source().tables(), lowered));
+
+        RefusalTest.assertRefused(stack, config, "topics.max-message-bytes", "emit");
+    }
+
+    @Test
+    void largeEmitFailsInSnapshotOlderThanSizeLimit(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        String emit = "SELECT tailrace.emit('a.b', 'k', to_json(repeat('x', %d)))";
+        String lower = "UPDATE tailrace.source SET max_record_bytes = 65536";
+        try (Connection caller = stack.connect()) {
+            caller.setAutoCommit(false);
+            caller.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            stack.execute("BEGIN; " + lower + "; ROLLBACK");
+            EngineFixture.query(caller, emit.formatted(100_000));
+            caller.rollback();
+
+            EngineFixture.query(caller, "SELECT 1");
+            stack.execute(lower);
+            EngineFixture.query(caller, emit.formatted(20_000));
+            assertThatThrownBy(() -> EngineFixture.query(caller, emit.formatted(100_000)))
+                    .isInstanceOfSatisfying(
+                            SQLException.class,
+                            error -> assertThat(error.getSQLState()).isEqualTo("40001"));
         }
     }
 

@@ -101,14 +101,17 @@ public final class Schema {
         return PartitionedOutbox.convert(connection, tables, ownership);
     }
 
-    /** Stores the raw topics' record size limit for {@code emit}, unless an engine has already started and stored it. */
+    /**
+     * Stores the raw topics' record size limit for {@code emit}, unless an engine has already started. Only the engine
+     * lowers a stored limit, because it can check the unread events.
+     */
     public static void presetRecordLimit(Connection connection, TableNames tables, int bytes) throws SQLException {
         SchemaJdbc.run(connection, recordLimitScript(tables, bytes));
     }
 
     /** Returns the SQL of {@link #presetRecordLimit}, to run after {@link #script}. */
     public static String recordLimitScript(TableNames tables, int bytes) {
-        return "\nUPDATE %s SET max_record_bytes = %s WHERE started_at IS NULL;\n"
+        return "\nUPDATE %1$s SET max_record_bytes = %2$s WHERE started_at IS NULL AND coalesce(max_record_bytes, 0) < %2$s;\n"
                 .formatted(tables.qualified(TableNames.SOURCE), bytes);
     }
 

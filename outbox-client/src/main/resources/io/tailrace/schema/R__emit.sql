@@ -25,6 +25,7 @@ DECLARE
     bytes bigint;
     own bigint := nullif(current_setting('tailrace.max_message_bytes', true), '')::bigint;
     most bigint;
+    maybe_stale boolean;
 BEGIN
     IF event_name IS NULL THEN
         RAISE not_null_violation USING MESSAGE = 'emit: event_name is null';
@@ -65,7 +66,11 @@ BEGIN
         END IF;
         -- An upper bound of the engine's measure: the key twice, header names three times, and the engine's own headers.
         bytes := bytes + coalesce(octet_length(ordering_key), 0) + 2 * coalesce(octet_length(headers::text), 0) + 3072;
-        SELECT s.max_record_bytes INTO most FROM ${schema}.source s;
+        SELECT s.max_record_bytes, s.xmax <> '0' INTO most, maybe_stale FROM ${schema}.source s;
+        -- The limit may have been lowered after the caller's snapshot, though never to 32 KiB. The lock then fails with 40001.
+        IF maybe_stale AND bytes > 32768 AND current_setting('transaction_isolation') <> 'read committed' THEN
+            PERFORM FROM ${schema}.source FOR SHARE;
+        END IF;
         IF bytes > most THEN
             RAISE program_limit_exceeded USING
                 MESSAGE = format('emit: the record needs up to %s bytes, the raw topic accepts %s', bytes, most),

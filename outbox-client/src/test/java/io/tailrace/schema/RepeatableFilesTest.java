@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class RepeatableFilesTest {
 
     /** A digest of the repeatable files for each revision. Add a line for a change; never edit a released one. */
-    private static final List<String> REVISIONS = List.of("2e4c288d7781");
+    private static final List<String> REVISIONS = List.of("2e4c288d7781", "1a54dcc23e31");
 
     @Test
     void changedFileRequiresNewRevision() {

@@ -37,6 +37,11 @@ public final class SourceDatabase {
     /** The limit of {@code emit} while none is stored. */
     private static final int DEFAULT_EMIT_BYTES = 960 << 10;
 
+    private static final String RESTORE_HIGHEST_LIMIT = """
+            max_record_bytes = greatest(max_record_bytes, ?,
+                substring(current_setting('tailrace.max_message_bytes', true) FROM '[0-9]{1,9}')::int)
+            WHERE started_at IS NULL""";
+
     private static final Duration TERMINATE_TIMEOUT = Duration.ofSeconds(3);
 
     private static final String SERVER_QUERY = """
@@ -129,8 +134,12 @@ public final class SourceDatabase {
     /**
      * Records that a position exists, so that a missing one counts as lost from now on. A crash between the first
      * position and this call is harmless, because the next start finds the position.
+     *
+     * <p>A migration presets the size limit without checking unread events. The first call therefore restores the highest
+     * limit that {@code emit} may have applied, and {@link #storeRecordLimit} lowers it with that check.
      */
     public void markStarted() throws SQLException {
+        updateIfMigrated(RESTORE_HIGHEST_LIMIT, DEFAULT_EMIT_BYTES);
         update("started_at = now() WHERE slot = ? AND started_at IS NULL", preflight.slotName());
     }
 
