@@ -43,7 +43,10 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     private static final int DESCRIBE_TIMEOUT_MS = 2_000;
 
     void save(Admin admin) {
-        save(admin, hasMembers(admin), readStored());
+        save(
+                admin,
+                hasMembers(admin, new DescribeConsumerGroupsOptions().timeoutMs(DESCRIBE_TIMEOUT_MS)),
+                readStored());
     }
 
     /**
@@ -53,11 +56,16 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     void saveAtStart(Admin admin) {
         Map<String, String> stored = readStored();
         if (isRouter()) {
-            // A new journal position would have to wait for a killed router's open transaction, so keep the old one.
+            // Reading stable offsets would wait for a killed router's open transaction, so update the old checkpoint.
             var saved = parse(admin, stored.get(OFFSETS_KEY));
+            OffsetJournal journal = new OffsetJournal(config);
+            if (saved.containsKey(journal.partition()) && !hasMembers(admin, new DescribeConsumerGroupsOptions())) {
+                // An operator can reset the offsets of an empty group. Earlier journal entries must not undo that.
+                journal.lastStableOffset(admin).ifPresent(position -> saved.put(journal.partition(), position));
+                saved.putAll(journal.outputEnds(admin));
+            }
             var committed = AdminCalls.committedOffsets(admin, group);
-            if (saved.containsKey(new OffsetJournal(config).partition())
-                    && saved.keySet().containsAll(committed.keySet())) {
+            if (saved.containsKey(journal.partition()) && saved.keySet().containsAll(committed.keySet())) {
                 // The journal lacks the commits of release 0.1.0.
                 saved.putAll(committed);
                 String offsets = format(admin, saved);
@@ -182,9 +190,8 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         return new TopicProvisioner(admin, config.kafka().bootstrapServers(), false).topicIds(topics.toList());
     }
 
-    private boolean hasMembers(Admin admin) {
-        var described = admin.describeConsumerGroups(
-                List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(DESCRIBE_TIMEOUT_MS));
+    private boolean hasMembers(Admin admin, DescribeConsumerGroupsOptions options) {
+        var described = admin.describeConsumerGroups(List.of(group), options);
         try {
             return AdminCalls.await(described.all()).values().stream()
                     .anyMatch(found -> !found.members().isEmpty());

@@ -131,6 +131,21 @@ class OffsetCheckpointTest {
     }
 
     @Test
+    void restoresOffsetsThatWereResetBackwards() {
+        startRouter();
+        commit();
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> journal.lastStableOffset(admin).orElseThrow().offset() > 0);
+        AdminCalls.await(admin.alterConsumerGroupOffsets(group, Map.of(input, new OffsetAndMetadata(0)))
+                .all());
+        startRouter();
+
+        assertThat(expireAndRestart()).isZero();
+        commit();
+        assertThat(expireAndRestart()).isOne();
+    }
+
+    @Test
     void routerCommitsWithoutRightsOnJournal() {
         for (AclOperation operation : List.of(AclOperation.ALL, AclOperation.CREATE, AclOperation.WRITE)) {
             AclBinding denied = deny(operation);
