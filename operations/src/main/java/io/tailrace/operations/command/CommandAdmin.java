@@ -53,11 +53,14 @@ public final class CommandAdmin {
             FROM (SELECT CASE
                 WHEN c.status <> 'PENDING' THEN c.status
                 WHEN c.hold IS NULL AND greatest(c.run_at, c.not_before) > clock_timestamp() THEN 'scheduled'
-                WHEN c.hold IS NOT NULL OR EXISTS (SELECT FROM %1$s w
+                WHEN c.hold IS NOT NULL OR %2$s OR EXISTS (SELECT FROM %1$s w
                     WHERE w.ordering_key = c.ordering_key AND w.place < coalesce(c.place, 9223372036854775807) AND w.id <> c.id
                         AND w.place IS NOT NULL AND w.status IN ('PENDING', 'DEAD') AND (w.status = 'PENDING' OR w.halts)) THEN 'blocked'
                 ELSE 'due' END AS state
                 FROM %1$s c WHERE command_name LIKE ?) AS states""";
+
+    /** A row gets its {@code hold} only when an executor receives it. */
+    private static final String IS_PAUSED = "c.command_name IN (SELECT name FROM %s WHERE subscription = 'commands')";
 
     private static final String CANCEL_DEAD = """
             WITH taken AS MATERIALIZED (SELECT c.id FROM %1$s c WHERE c.id = ? FOR UPDATE SKIP LOCKED),
@@ -143,7 +146,13 @@ public final class CommandAdmin {
                 row.getLong(5),
                 row.getLong(6),
                 row.getLong(7));
-        return database.one("counting commands", COUNTS.formatted(table), counts, likePattern(name));
+        String pauses = tables.qualified("pause");
+        return database.call("counting commands", connection -> {
+            // A role that may read only the commands can still count them.
+            boolean seesPauses = Sql.isTrue(connection, "SELECT has_table_privilege(?, 'SELECT')", pauses);
+            String sql = COUNTS.formatted(table, seesPauses ? IS_PAUSED.formatted(pauses) : "false");
+            return Sql.one(connection, sql, counts, likePattern(name));
+        });
     }
 
     /** Returns the matching commands, newest first. */

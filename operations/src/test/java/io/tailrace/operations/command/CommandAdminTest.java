@@ -122,6 +122,11 @@ class CommandAdminTest {
                 "INSERT INTO tailrace.internal_command (command_name, status) VALUES ('mail', 'COMPLETED'), ('mail', 'CANCELLED')");
         assertThat(commands.countDetailed(Optional.empty())).isEqualTo(new CommandCounts(6, 1, 2, 3, 1, 1, 1));
         assertThat(commands.countDetailed(Optional.of("billing.*"))).isEqualTo(new CommandCounts(1, 1, 0, 0, 0, 1, 0));
+
+        // No executor has seen the row since the pause.
+        stack.execute("SELECT tailrace.pause_commands(command_name) FROM tailrace.internal_command WHERE id = '"
+                + PENDING + "'");
+        assertThat(commands.countDetailed(Optional.empty())).isEqualTo(new CommandCounts(6, 0, 2, 4, 1, 1, 1));
     }
 
     @Test
