@@ -157,9 +157,19 @@ public final class KafkaErrors {
         return FailureKinds.causes(error)
                 .filter(AuthorizationException.class::isInstance)
                 .findFirst()
-                .filter(denied -> !rootMessage(denied).contains("kafka-acls"))
+                .filter(denied -> !(denied instanceof ExplainedTopicAuthorizationException))
                 .map(denied -> ". " + authorizationAdvice(denied, servers, operation))
                 .orElse("");
+    }
+
+    /** An authorization error whose message already names the missing grants. */
+    static final class ExplainedTopicAuthorizationException extends TopicAuthorizationException {
+
+        private static final long serialVersionUID = 1L;
+
+        ExplainedTopicAuthorizationException(String message, Set<String> topics) {
+            super(message, topics);
+        }
     }
 
     private static String tlsAdvice(String reason) {

@@ -2,14 +2,12 @@ package io.tailrace.broker;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.Problem;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,9 +44,10 @@ public final class KafkaPropertiesValidator {
      * @throws StartRefused listing all problems
      */
     public static void requireValid(KafkaConfig kafka, ConfigDef... extraDefinitions) {
-        List<Problem> problems = problems(kafka, extraDefinitions);
+        List<PropertyProblem> problems = problems(kafka, extraDefinitions);
         if (!problems.isEmpty()) {
-            throw new StartRefused(problems.stream().map(Problem::toString).toList());
+            throw new StartRefused(
+                    problems.stream().map(PropertyProblem::toString).toList());
         }
         warnings(kafka).stream().filter(LOGGED_WARNINGS::add).forEach(LOG::warn);
     }
@@ -70,8 +69,8 @@ public final class KafkaPropertiesValidator {
      *
      * @param extraDefinitions the Kafka Streams definitions, if the caller runs Kafka Streams
      */
-    public static List<Problem> problems(KafkaConfig kafka, ConfigDef... extraDefinitions) {
-        List<Problem> problems = new ArrayList<>();
+    public static List<PropertyProblem> problems(KafkaConfig kafka, ConfigDef... extraDefinitions) {
+        List<PropertyProblem> problems = new ArrayList<>();
 
         Map<String, ConfigDef.ConfigKey> keys = new HashMap<>();
         Stream.concat(
@@ -90,7 +89,7 @@ public final class KafkaPropertiesValidator {
             if (rule.effect() == KafkaPropertyRules.Effect.REFUSED && rule.shouldReport(value)) {
                 problems.add(problem(name, rule.message()));
             } else if (valuesKnown && key != null && rule.passes(value)) {
-                validateValue(name, key, value).ifPresent(reason -> problems.add(problem(name, reason)));
+                validateValue(name, key, value).ifPresent(problems::add);
             }
         });
         if (valuesKnown
@@ -102,16 +101,15 @@ public final class KafkaPropertiesValidator {
         return problems;
     }
 
-    /** Whether a problem concerns a key store, trust store or class, which may be present on another machine. */
-    public static boolean dependsOnMachine(Problem problem) {
-        return problem.key().endsWith("store.location") || problem.message().endsWith("class path");
+    static PropertyProblem missingClass(String property, String noun) {
+        return new PropertyProblem(PREFIX + property, "names a " + noun + " that is not on the class path", true);
     }
 
-    static Problem problem(String property, String message) {
-        return new Problem(PREFIX + property, OptionalInt.empty(), message);
+    static PropertyProblem problem(String property, String message) {
+        return new PropertyProblem(PREFIX + property, message, property.endsWith("store.location"));
     }
 
-    private static Optional<String> validateValue(String name, ConfigDef.ConfigKey key, String value) {
+    private static Optional<PropertyProblem> validateValue(String name, ConfigDef.ConfigKey key, String value) {
         try {
             Object parsed = ConfigDef.parseType(key.name, value, key.type);
             if (parsed instanceof List<?> elements) {
@@ -128,13 +126,15 @@ public final class KafkaPropertiesValidator {
         } catch (ConfigException invalid) {
             return Optional.of(
                     key.type == ConfigDef.Type.CLASS
-                            ? "names a class that is not on the class path"
-                            : "must be of type " + key.type.name().toLowerCase(Locale.ROOT)
-                                    + (key.validator == null ? "" : ": " + key.validator));
+                            ? missingClass(name, "class")
+                            : problem(
+                                    name,
+                                    "must be of type " + key.type.name().toLowerCase(Locale.ROOT)
+                                            + (key.validator == null ? "" : ": " + key.validator)));
         }
     }
 
-    private static Optional<String> validatePlugins(String name, List<?> classes) {
+    private static Optional<PropertyProblem> validatePlugins(String name, List<?> classes) {
         for (Object each : classes) {
             try {
                 Class<?> plugin = Utils.loadClass(each.toString(), Object.class);
@@ -142,10 +142,12 @@ public final class KafkaPropertiesValidator {
                         && !(ProducerInterceptor.class.isAssignableFrom(plugin)
                                 && ConsumerInterceptor.class.isAssignableFrom(plugin))) {
                     return Optional.of(
-                            "applies to all clients, so each class must be a ProducerInterceptor and a ConsumerInterceptor");
+                            problem(
+                                    name,
+                                    "applies to all clients, so each class must be a ProducerInterceptor and a ConsumerInterceptor"));
                 }
             } catch (ClassNotFoundException e) {
-                return Optional.of("names a class that is not on the class path");
+                return Optional.of(missingClass(name, "class"));
             }
         }
         return Optional.empty();

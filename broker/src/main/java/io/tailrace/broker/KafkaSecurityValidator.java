@@ -1,6 +1,5 @@
 package io.tailrace.broker;
 
-import io.tailrace.contract.config.Problem;
 import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,8 +48,8 @@ final class KafkaSecurityValidator {
                 .toUpperCase(Locale.ROOT);
     }
 
-    static List<Problem> problems(Map<String, String> properties) {
-        List<Problem> problems = new ArrayList<>();
+    static List<PropertyProblem> problems(Map<String, String> properties) {
+        List<PropertyProblem> problems = new ArrayList<>();
         if (protocol(properties).startsWith("SASL")) {
             validateLogin(properties).ifPresent(problems::add);
         }
@@ -78,7 +77,7 @@ final class KafkaSecurityValidator {
         }
     }
 
-    private static Optional<Problem> validateLogin(Map<String, String> properties) {
+    private static Optional<PropertyProblem> validateLogin(Map<String, String> properties) {
         String jaas = properties.get(JAAS);
         Optional<AppConfigurationEntry> entry = loginEntry(jaas == null ? null : new Password(jaas));
         if (entry.isEmpty()) {
@@ -93,7 +92,7 @@ final class KafkaSecurityValidator {
         try {
             Utils.loadClass(module, Object.class);
         } catch (ClassNotFoundException e) {
-            return problem(JAAS, "names a login module that is not on the class path");
+            return Optional.of(KafkaPropertiesValidator.missingClass(JAAS, "login module"));
         }
         String mechanism =
                 properties.getOrDefault(SaslConfigs.SASL_MECHANISM, "GSSAPI").strip();
@@ -111,7 +110,8 @@ final class KafkaSecurityValidator {
                 : Optional.empty();
     }
 
-    private static Optional<Problem> validateStore(Map<String, String> properties, String store, String otherStore) {
+    private static Optional<PropertyProblem> validateStore(
+            Map<String, String> properties, String store, String otherStore) {
         String location = properties.get(store + ".location");
         if (location != null && !new File(location.strip()).canRead()) {
             return problem(
@@ -136,7 +136,7 @@ final class KafkaSecurityValidator {
         }
     }
 
-    private static Optional<Problem> problem(String property, String message) {
+    private static Optional<PropertyProblem> problem(String property, String message) {
         return Optional.of(KafkaPropertiesValidator.problem(property, message));
     }
 }

@@ -219,7 +219,7 @@ public final class TopicProvisioner {
                 LOG.debug("Topic {} is missing", name, missing);
             } catch (TopicAuthorizationException e) {
                 // Not a StartRefused: a running part waits until the ACL is restored.
-                throw new TopicAuthorizationException(
+                throw new KafkaErrors.ExplainedTopicAuthorizationException(
                         "topic %s cannot be described: %s%s%s"
                                 .formatted(
                                         name,

@@ -4,8 +4,8 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaPropertiesValidator;
+import io.tailrace.broker.PropertyProblem;
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.postgres.SessionPurpose;
@@ -51,10 +51,10 @@ public enum ServerProbe {
     }
 
     private static Optional<String> probeKafka(TailraceConfig config) {
-        List<Problem> problems = KafkaPropertiesValidator.problems(config.kafka());
+        List<PropertyProblem> problems = KafkaPropertiesValidator.problems(config.kafka());
         if (!problems.isEmpty()) {
             return Optional.of(" cannot be used: "
-                    + problems.stream().map(Problem::toString).collect(Collectors.joining("; ")));
+                    + problems.stream().map(PropertyProblem::toString).collect(Collectors.joining("; ")));
         }
         Map<String, Object> settings = new HashMap<>(ClientSettings.admin(config.kafka()));
         settings.put("default.api.timeout.ms", Long.toString(TIMEOUT.toMillis()));

@@ -1,6 +1,7 @@
 package io.tailrace.cli.runtime;
 
 import io.tailrace.broker.KafkaPropertiesValidator;
+import io.tailrace.broker.PropertyProblem;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
@@ -60,11 +61,11 @@ public final class OfflineStartChecks {
      * @throws InvalidConfigException with all problems found
      */
     public HandlerJars verify(Set<PartType> parts, boolean checkLocalFiles) {
-        List<Problem> kafkaProblems = parts.contains(PartType.ROUTER)
+        List<PropertyProblem> kafkaProblems = parts.contains(PartType.ROUTER)
                 ? StreamsPropertiesValidator.problems(config.kafka())
                 : KafkaPropertiesValidator.problems(config.kafka());
         kafkaProblems.stream()
-                .filter(problem -> checkLocalFiles || !KafkaPropertiesValidator.dependsOnMachine(problem))
+                .filter(problem -> checkLocalFiles || !problem.dependsOnMachine())
                 .forEach(problem -> addProblem(problem.key(), problem.message()));
         boolean connects = parts.contains(PartType.ENGINE) || parts.contains(PartType.EXECUTOR);
         for (int i = 0; i < config.sources().size(); i++) {

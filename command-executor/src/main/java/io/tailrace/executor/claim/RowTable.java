@@ -34,14 +34,14 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      */
     private static final String RELEASE = "RELEASE " + SAVEPOINT;
 
-    /** PostgreSQL quotes this text in its error, in every language. */
-    private static final String CLAIM_LOST = "tailrace: the claim is lost";
+    /** The SQLSTATE of {@code width_bucket} with zero buckets. Plain SQL cannot raise a code of its own. */
+    private static final String CLAIM_LOST = "2201G";
 
     private static final String NO_SAVEPOINT = "3B001";
 
-    /** Turns false into an error, so that the server does not reach the COMMIT. The timestamp prevents constant folding. */
-    private static final String COMPLETE_AND_COMMIT = RELEASE + "; SELECT CASE WHEN %s THEN true ELSE ('" + CLAIM_LOST
-            + " at ' || clock_timestamp())::boolean END; COMMIT";
+    /** Turns false into an error, so that the server does not reach the COMMIT. */
+    private static final String COMPLETE_AND_COMMIT =
+            RELEASE + "; SELECT width_bucket(0, 0, 1, (%s IS TRUE)::int) AS fails_if_claim_is_lost; COMMIT";
 
     private static final String REFUND = """
             UPDATE %1$s c
@@ -317,8 +317,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
             Sql.run(connection, sql, parameters);
             return true;
         } catch (SQLException error) {
-            if (NO_SAVEPOINT.equals(error.getSQLState())
-                    || String.valueOf(error.getMessage()).contains(CLAIM_LOST)) {
+            if (NO_SAVEPOINT.equals(error.getSQLState()) || CLAIM_LOST.equals(error.getSQLState())) {
                 return false;
             }
             throw error;

@@ -248,10 +248,11 @@ class CommandTableTest {
         try (Connection connection = ClaimDatabase.open(stack)) {
             execute(
                     connection,
-                    "CREATE TABLE checked (n integer UNIQUE DEFERRABLE INITIALLY DEFERRED); INSERT INTO checked VALUES (1)");
+                    "CREATE TABLE checked (n text DEFAULT 'tailrace: the claim is lost' UNIQUE DEFERRABLE INITIALLY DEFERRED);"
+                            + " INSERT INTO checked DEFAULT VALUES");
             connection.commit();
             Claim claim = table.claim(connection, request(id, null, 1, 0));
-            execute(connection, "INSERT INTO checked VALUES (1)");
+            execute(connection, "INSERT INTO checked DEFAULT VALUES");
             assertThatThrownBy(() -> table.completeAndCommit(connection, claim, false))
                     .isInstanceOfSatisfying(
                             SQLException.class,

@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.KafkaPropertiesValidator;
+import io.tailrace.broker.PropertyProblem;
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.Problem;
 import java.util.List;
 import org.apache.kafka.streams.StreamsConfig;
 
@@ -12,7 +12,7 @@ public final class StreamsPropertiesValidator {
     private StreamsPropertiesValidator() {}
 
     /** Returns the problems that prevent a router from starting. */
-    public static List<Problem> problems(KafkaConfig kafka) {
+    public static List<PropertyProblem> problems(KafkaConfig kafka) {
         return KafkaPropertiesValidator.problems(kafka, StreamsConfig.configDef());
     }
 

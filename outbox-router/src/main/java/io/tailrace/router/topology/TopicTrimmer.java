@@ -162,7 +162,7 @@ public final class TopicTrimmer implements AutoCloseable {
             try {
                 AdminCalls.await(admin.deleteRecords(toDelete).all());
             } catch (TopicAuthorizationException e) {
-                throw new TopicAuthorizationException("this user may not delete its records. "
+                throw new KafkaException("this user may not delete its records. "
                         + KafkaErrors.grantAdvice("<broker>", "Delete", "--topic " + topic));
             }
         }
@@ -208,7 +208,7 @@ public final class TopicTrimmer implements AutoCloseable {
         try {
             return AdminCalls.committedOffsets(admin, group);
         } catch (GroupAuthorizationException e) {
-            throw new GroupAuthorizationException("this user may not describe a consumer group that reads the topic. "
+            throw new KafkaException("this user may not describe a consumer group that reads the topic. "
                     + KafkaErrors.grantAdvice("<broker>", "Describe", "--group " + group));
         }
     }
