@@ -13,6 +13,7 @@ import static io.tailrace.contract.header.HeaderName.XID;
 
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -76,7 +77,10 @@ public record RecordRedactor(
      * subscription handles it. In the last case the secrets remain until the row is purged or its dead letter expires.
      */
     public Optional<OutgoingRecord> eventScrubRequest(DecodedRecord event) {
-        return scrubs && !secrets.ofEvent(event.name()).isEmpty() && !isSubscribed(event)
+        return scrubs
+                        && !secrets.ofEvent(event.name()).isEmpty()
+                        && !isSubscribed(event)
+                        && !event.name().equals(VerbatimHeaders.EVENT_NAME)
                 ? Optional.of(scrubRequest(event, Topics.EVENTS, doneHeaders(event)))
                 : Optional.empty();
     }

@@ -18,6 +18,7 @@ import static io.tailrace.contract.header.HeaderName.XID;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
@@ -49,6 +50,18 @@ public final class RouterRecords {
         Headers headers =
                 record.headers().forDestination().with(SEQ, event.seq().text());
         return new OutgoingRecord(topic, key, record.value(), headers);
+    }
+
+    /** Builds the record for a verbatim event. The producer unwraps it, and identifies a rejected row by these headers. */
+    public static OutgoingRecord verbatimEvent(DecodedRecord event, String topic) {
+        OutgoingRecord routed = routedEvent(event, topic, null);
+        return new OutgoingRecord(
+                topic,
+                null,
+                routed.value(),
+                routed.headers().toBuilder()
+                        .add(VerbatimHeaders.TOPIC, Bytes.utf8(topic))
+                        .build());
     }
 
     /**

@@ -7,8 +7,9 @@ import java.util.Objects;
  *
  * @param maxMessageBytes the topic's record size limit, if it is writable
  * @param detail a one-line explanation, if it is not writable
+ * @param partitions the partition count, if it is writable
  */
-public record DestinationStatus(State state, int maxMessageBytes, String detail) {
+public record DestinationStatus(State state, int maxMessageBytes, String detail, int partitions) {
 
     /** Whether a topic can be written. */
     public enum State {
@@ -24,7 +25,7 @@ public record DestinationStatus(State state, int maxMessageBytes, String detail)
         UNAVAILABLE
     }
 
-    public static final DestinationStatus UNKNOWN = new DestinationStatus(State.UNKNOWN, 0, "not checked yet");
+    public static final DestinationStatus UNKNOWN = new DestinationStatus(State.UNKNOWN, 0, "not checked yet", 0);
 
     public DestinationStatus {
         Objects.requireNonNull(state, "state");
@@ -32,10 +33,14 @@ public record DestinationStatus(State state, int maxMessageBytes, String detail)
     }
 
     public static DestinationStatus writable(int maxMessageBytes) {
-        return new DestinationStatus(State.WRITABLE, maxMessageBytes, "");
+        return writable(maxMessageBytes, 1);
+    }
+
+    public static DestinationStatus writable(int maxMessageBytes, int partitions) {
+        return new DestinationStatus(State.WRITABLE, maxMessageBytes, "", partitions);
     }
 
     public static DestinationStatus down(State state, String detail) {
-        return new DestinationStatus(state, 0, detail);
+        return new DestinationStatus(state, 0, detail, 0);
     }
 }

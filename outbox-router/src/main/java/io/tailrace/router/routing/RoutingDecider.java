@@ -2,6 +2,7 @@ package io.tailrace.router.routing;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
@@ -65,8 +66,40 @@ public final class RoutingDecider {
         return parseName(event.name(), eventNames, RowName::event)
                 .match(
                         name -> decide(event, name, context),
-                        problem -> retryOrDeadLetter(
-                                Reason.NAME_INVALID, problem, context.routes().retry(), context));
+                        problem -> event.record()
+                                .headers()
+                                .text(VerbatimHeaders.TOPIC)
+                                .map(topic -> decideVerbatim(event, topic, context))
+                                .orElseGet(() -> retryOrDeadLetter(
+                                        Reason.NAME_INVALID,
+                                        problem,
+                                        context.routes().retry(),
+                                        context)));
+    }
+
+    private RoutingDecision decideVerbatim(DecodedRecord event, String topic, AttemptContext context) {
+        RetryPolicy policy = context.routes().retry();
+        Optional<Route> route = context.routes().verbatim(topic);
+        if (route.isEmpty()) {
+            return retryOrDeadLetter(
+                    Reason.NO_ROUTE, "topic '%s' is illegal or reserved".formatted(topic), policy, context);
+        }
+        DestinationStatus destination = destinations.of(topic);
+        int partition = event.record()
+                .headers()
+                .text(VerbatimHeaders.PARTITION)
+                .map(Integer::parseInt)
+                .orElse(0);
+        // The producer would block until the partition exists.
+        if (destination.state() == DestinationStatus.State.WRITABLE && partition >= destination.partitions()) {
+            return retryOrDeadLetter(
+                    Reason.REJECTED,
+                    "topic %s has no partition %d: add partitions, then replay".formatted(topic, partition),
+                    policy,
+                    context);
+        }
+        return preflight(
+                List.of(new Target(RouterRecords.verbatimEvent(event, topic), destination)), route.get(), context);
     }
 
     /** Why the name of a command is invalid; empty if it is valid. The row in the table decides everything else. */
@@ -95,7 +128,8 @@ public final class RoutingDecider {
                         .boxed()
                         .findFirst()
                         .flatMap(version -> routes.get().resolve(name, version)))
-                .map(route -> String.join(",", route.topics()));
+                .map(route -> String.join(",", route.topics()))
+                .or(() -> event.text(VerbatimHeaders.TOPIC));
     }
 
     /** Overlong names are not cached; they are rejected cheaply anyway. */
@@ -130,6 +164,10 @@ public final class RoutingDecider {
         for (String topic : route.topics()) {
             targets.add(new Target(RouterRecords.routedEvent(event, topic, key), destinations.of(topic)));
         }
+        return preflight(targets, route, context);
+    }
+
+    private RoutingDecision preflight(List<Target> targets, Route route, AttemptContext context) {
         for (Target target : targets) {
             Optional<BrokerRejection> rejection = destinations.rejectionOf(target.record());
             if (rejection.isPresent()) {

@@ -73,6 +73,14 @@ public final class RoutingTable {
         return lookup(name, version).allowed();
     }
 
+    /** Returns the route of a verbatim record; empty if its topic is illegal or reserved. No rule applies to it. */
+    Optional<Route> verbatim(String topic) {
+        return isAllowed(topic)
+                ? Optional.of(new Route(
+                        List.of(topic), PartitionKey.ORDERING_KEY, retry, config.onDeadLetter(), false, Route.DEFAULT))
+                : Optional.empty();
+    }
+
     /** The default retry policy, for events with no matching rule or an invalid name. */
     public RetryPolicy retry() {
         return retry;

@@ -89,11 +89,7 @@ final class RejectionTracker {
         void onSendFailure(ProducerRecord<byte[], byte[]> record, Exception error) {
             FailureKind kind = FailureKinds.kindOf(error).orElse(FailureKind.TRANSIENT);
             if (kind != FailureKind.TRANSIENT) {
-                recordRejection(
-                        this,
-                        RecordId.rejectionOf(record.topic(), KafkaHeaders.fromKafka(record.headers())),
-                        kind,
-                        error);
+                recordRejection(this, record, kind, error);
             }
         }
     }
@@ -138,7 +134,9 @@ final class RejectionTracker {
                 .map(TopicPause::message);
     }
 
-    private synchronized void recordRejection(ProducerTracker sender, RecordId row, FailureKind kind, Exception error) {
+    private synchronized void recordRejection(
+            ProducerTracker sender, ProducerRecord<byte[], byte[]> record, FailureKind kind, Exception error) {
+        RecordId row = RecordId.rejectionOf(record.topic(), KafkaHeaders.fromKafka(record.headers()));
         RecordId firstRejected = sender.firstRejected;
         if (firstRejected != null) {
             if (!sender.unbatched
@@ -153,7 +151,7 @@ final class RejectionTracker {
         if (kind == FailureKind.OPERATOR) {
             affectedTopics(row.topic(), error)
                     .forEach(topic -> pause(topic, 1, "Kafka refuses its records: " + error.getMessage()));
-        } else if (error instanceof InvalidTimestampException) {
+        } else if (error instanceof InvalidTimestampException && !VerbatimRecords.hasOwnTimestamp(record)) {
             // Caused by the router's clock or the topic's timestamp limits, so all rows are affected.
             pause(
                     row.topic(),

@@ -101,7 +101,7 @@ record RouterClientSupplier(
 
         @Override
         public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
-            return super.send(partitions.assign(record, this), (metadata, error) -> {
+            return super.send(partitions.assign(VerbatimRecords.unwrap(record), this), (metadata, error) -> {
                 if (error != null) {
                     tracker.onSendFailure(record, error);
                 }

@@ -107,7 +107,9 @@ final class TopicWritabilityCheck {
                                         partition.partition(), partition.isr().size(), required));
             }
         }
-        return DestinationStatus.writable(intSetting(config, TopicConfig.MAX_MESSAGE_BYTES_CONFIG, 0));
+        return DestinationStatus.writable(
+                intSetting(config, TopicConfig.MAX_MESSAGE_BYTES_CONFIG, 0),
+                description.partitions().size());
     }
 
     private DestinationStatus forbidden(String topic, String action, String operation) {
