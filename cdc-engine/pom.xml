@@ -49,6 +49,10 @@
     </dependency>
     <dependency>
       <groupId>io.debezium</groupId>
+      <artifactId>debezium-connect-plugins</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.debezium</groupId>
       <artifactId>debezium-connector-common</artifactId>
     </dependency>
     <dependency>
@@ -62,6 +66,10 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-json</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>

@@ -232,7 +232,7 @@ final class EngineRun {
     private void startStream(RawProducer rawProducer, WalPosition from, Duration walSenderTimeout) {
 
         BatchPublisher batchPublisher = new BatchPublisher(
-                new ChangeMapper(CaptureSettingsFactory.of(config, from.epoch())),
+                new ChangeMapper(CaptureSettingsFactory.of(config, from.epoch()), source.movedTables()),
                 new ResumeCursor(from),
                 rawProducer,
                 progress,

@@ -24,6 +24,13 @@ BEGIN
     -- Some ORMs write an unset JSON field as JSON null.
     IF NEW.payload_binary IS NOT NULL THEN
         NEW.payload := nullif(NEW.payload::text, 'null');
+        -- The binary payload of such a row chooses its topic. A role with TRIGGER could replace this check anyway.
+        IF NEW.event_name = 'tailrace.debezium-row' THEN
+            IF NOT has_table_privilege(${outbox_text}::text, 'TRIGGER') THEN
+                RAISE insufficient_privilege USING MESSAGE = 'the event name tailrace.debezium-row is reserved for tailrace db move-in',
+                    HINT = 'Insert into the table that was moved in.';
+            END IF;
+        END IF;
     END IF;
     RETURN NEW;
 END

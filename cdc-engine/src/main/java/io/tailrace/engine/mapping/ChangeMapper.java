@@ -7,6 +7,7 @@ import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.debezium.WalChange;
 import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.mapping.MappedChange.ChangeType;
+import io.tailrace.engine.source.MovedTables;
 import io.tailrace.engine.source.SourceDatabase;
 import java.nio.charset.StandardCharsets;
 import java.util.IdentityHashMap;
@@ -18,7 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Classifies decoded WAL changes and maps rows and messages to raw Kafka records. Payloads are never parsed. Not
+ * Classifies decoded WAL changes and maps rows and messages to raw Kafka records. Only moved rows are parsed. Not
  * thread-safe: each Debezium run has its own mapper.
  */
 public final class ChangeMapper {
@@ -35,6 +36,7 @@ public final class ChangeMapper {
     private final CaptureSettings settings;
     private final ControlMapper controlMapper;
     private final MessageMapper messageMapper;
+    private final MovedRowMapper movedRowMapper;
     private final CaptureWarnings warnings;
     private final Pattern heartbeat;
     /** The mapper for each column list; empty for a table that is not captured. */
@@ -47,7 +49,13 @@ public final class ChangeMapper {
     private long xidNumber = Long.MIN_VALUE;
     private Bytes xid = Bytes.utf8("");
 
+    /** Creates a mapper for a database without moved tables. */
     public ChangeMapper(CaptureSettings settings) {
+        this(settings, id -> Optional.empty());
+    }
+
+    public ChangeMapper(CaptureSettings settings, MovedTables movedTables) {
+        this.movedRowMapper = new MovedRowMapper(settings, movedTables);
         this.settings = Objects.requireNonNull(settings);
         this.warnings = new CaptureWarnings(settings.slot(), settings.mode());
         this.controlMapper = new ControlMapper(settings, warnings);
@@ -84,7 +92,10 @@ public final class ChangeMapper {
         return new MappedChange(
                 location,
                 ChangeType.ROW,
-                Optional.of(mapper.map(change.values(), new RowValidation(), ceTime(location), xid(location))));
+                Optional.of(
+                        mapper.isMovedRow(change.values())
+                                ? movedRowMapper.map(mapper, change.values(), ceTime(location), xid(location))
+                                : mapper.map(change.values(), new RowValidation(), ceTime(location), xid(location))));
     }
 
     private MappedChange mapMessage(WalChange message) {

@@ -5,6 +5,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.engine.debezium.ColumnLayout;
+import io.tailrace.engine.source.MovedTables;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.util.Objects;
@@ -30,6 +31,7 @@ final class TableRowMapper {
     private final CaptureSettings settings;
     private final RecordKind kind;
     private final ColumnLayout columns;
+    private final int eventNameIndex;
     private final Bytes kindText;
     private final Bytes seq;
     private final Bytes source;
@@ -42,6 +44,7 @@ final class TableRowMapper {
         this.settings = settings;
         this.kind = kind;
         this.columns = columns;
+        this.eventNameIndex = columns.indexOf("event_name");
         this.kindText = Bytes.utf8(kind.text());
         this.seq = Bytes.utf8(Integer.toString(settings.epoch()));
         this.source = Bytes.utf8(settings.ceSource());
@@ -59,6 +62,10 @@ final class TableRowMapper {
 
     RecordKind kind() {
         return kind;
+    }
+
+    boolean isMovedRow(@Nullable Object[] row) {
+        return eventNameIndex >= 0 && MovedTables.ROW_NAME.equals(row[eventNameIndex]);
     }
 
     /** @param validation may already hold an error for this row */
@@ -135,7 +142,8 @@ final class TableRowMapper {
         }
     }
 
-    private @Nullable Bytes get(@Nullable Object[] row, String column) {
+    @Nullable
+    Bytes get(@Nullable Object[] row, String column) {
         int index = columns.indexOf(column);
         Object value = index < 0 ? null : row[index];
         if (value == null) {

@@ -3,6 +3,7 @@ package io.tailrace.engine.recovery;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.publish.CaptureSettingsFactory;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.RawProducer;
@@ -179,8 +180,10 @@ public final class GapRecovery {
             progress.accept("publishing %,d missing outbox rows and %,d missing command rows"
                     .formatted(compared.events().missing(), compared.commands().missing()));
             RecoveryResult outcome = buildResult(assessment, scanner, startLsn, compared);
-            MissingRowPublisher republisher =
-                    new MissingRowPublisher(producer, CaptureSettingsFactory.of(config, outcome.epoch()), progress);
+            MissingRowPublisher republisher = new MissingRowPublisher(
+                    producer,
+                    new ChangeMapper(CaptureSettingsFactory.of(config, outcome.epoch()), source.movedTables()),
+                    progress);
             return outcome.withPublished(republisher.publish(comparison.missing()));
         }
     }

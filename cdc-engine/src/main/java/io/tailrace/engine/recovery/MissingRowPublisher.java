@@ -3,7 +3,6 @@ package io.tailrace.engine.recovery;
 import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.debezium.WalChange;
 import io.tailrace.engine.debezium.WalLocation;
-import io.tailrace.engine.mapping.CaptureSettings;
 import io.tailrace.engine.mapping.CapturedRecord;
 import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.publish.RawProducer;
@@ -40,9 +39,9 @@ final class MissingRowPublisher {
         static final PublishedCounts NONE = new PublishedCounts(0, 0, 0);
     }
 
-    MissingRowPublisher(RawProducer producer, CaptureSettings settings, Consumer<String> progress) {
+    MissingRowPublisher(RawProducer producer, ChangeMapper mapper, Consumer<String> progress) {
         this.producer = producer;
-        this.mapper = new ChangeMapper(settings);
+        this.mapper = mapper;
         this.progress = progress;
     }
 

@@ -61,6 +61,10 @@ public final class SourceDatabase {
         this.applicationName = "tailrace-engine-" + preflight.slotName();
     }
 
+    public MovedTables movedTables() {
+        return MovedTables.in(connections, preflight.tables());
+    }
+
     /** Returns the preflight problems that can be found without the position. */
     public List<PreflightCheck.Problem> problems() throws SQLException {
         return preflight.problems(readState());
