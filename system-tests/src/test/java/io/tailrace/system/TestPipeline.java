@@ -2,6 +2,7 @@ package io.tailrace.system;
 
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.cli.InProcessCli;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
@@ -175,6 +176,11 @@ final class TestPipeline implements AutoCloseable {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--config", writeConfigFile("false").toString()));
         return ChildPart.cli(all.toArray(String[]::new));
+    }
+
+    /** Runs a verb that must succeed in this JVM, and returns its output. */
+    String run(String arguments) {
+        return InProcessCli.run(arguments, writeConfigFile("false"));
     }
 
     @Override

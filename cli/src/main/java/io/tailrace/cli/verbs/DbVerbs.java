@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "db",
         description = "Install and check tables, functions, publication and slot.",
-        subcommands = {DbVerbs.MigrateVerb.class, DbVerbs.ScriptVerb.class, DbVerbs.CheckVerb.class})
+        subcommands = {DbVerbs.MigrateVerb.class, DbVerbs.ScriptVerb.class, DbVerbs.CheckVerb.class, MoveInVerb.class})
 public final class DbVerbs extends Verb.Group {
 
     @Command(

@@ -1,0 +1,254 @@
+package io.tailrace.cli.movein;
+
+import io.tailrace.cli.output.VerbFailedException;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.engine.debezium.MovedTable;
+import io.tailrace.engine.source.MovedTables;
+import io.tailrace.operations.upkeep.StoppableSleep;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
+
+/**
+ * Moves a table from a running Debezium connector to Tailrace. Single use; a new instance continues an interrupted move.
+ *
+ * <ol>
+ * <li>The connector must confirm the current WAL position, which shows that it runs and has no backlog.
+ * <li>One transaction locks the table, adds the trigger and turns the publication off, so each row takes one way.
+ * <li>The engine waits at the first new row until the connector has confirmed that transaction, so order holds.
+ * </ol>
+ */
+public final class ChangeOver {
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final String LOCK_TIMEOUT = "55P03";
+
+    private final Connection connection;
+    private final TableNames tables;
+    private final String definitions;
+    private final ConnectorConfig connector;
+    private final OutboxTable table;
+    private final MovedTable definition;
+
+    /**
+     * Checks the database without changing it.
+     *
+     * @param unrelatedSlots slots that do not read the connector's publication
+     * @throws StartRefused if the table cannot be moved
+     */
+    public ChangeOver(
+            Connection connection, TailraceConfig config, ConnectorConfig connector, List<String> unrelatedSlots)
+            throws SQLException {
+        this.connection = connection;
+        this.tables = config.source().tables();
+        this.definitions = tables.qualified(MovedTables.TABLE);
+        this.connector = connector;
+        Sql.run(connection, "SET search_path = pg_catalog, pg_temp");
+        this.table = OutboxTable.find(connection, connector);
+        this.definition = table.define(connection, connector);
+        checkInstallation(config);
+        if (!table.isMoved()) {
+            checkPublication();
+            checkSlots(config.slot(), unrelatedSlots);
+        }
+    }
+
+    public String describe() {
+        return table.isMoved()
+                ? "would update the options of %s, and finish its move if that was interrupted"
+                        .formatted(table.qualified())
+                : "would add trigger %s to %s, turn publication %s off, and wait for slot %s"
+                        .formatted(OutboxTable.TRIGGER, table.qualified(), connector.publication(), connector.slot());
+    }
+
+    /** @param timeout applies to each wait for the connector */
+    public void run(Duration timeout, Consumer<String> progress) throws SQLException {
+        if (!table.isMoved()) {
+            progress.accept("waiting for the connector to catch up");
+            awaitConnector(writeMessage(), timeout, "Nothing was changed");
+        }
+        progress.accept("locking " + table.qualified());
+        connection.setAutoCommit(false);
+        try {
+            install();
+            connection.commit();
+        } catch (SQLException e) {
+            if (LOCK_TIMEOUT.equals(e.getSQLState())) {
+                throw new VerbFailedException(
+                        "An open transaction holds a lock on %s. Nothing was changed; repeat the command."
+                                .formatted(table.qualified()));
+            }
+            throw e;
+        }
+        connection.setAutoCommit(true);
+        Optional<String> awaited = Sql.first(
+                connection,
+                "SELECT awaited_lsn FROM " + definitions + " WHERE slot = ? AND awaited_lsn IS NOT NULL",
+                row -> row.getString(1),
+                connector.slot());
+        if (awaited.isPresent()) {
+            progress.accept("new rows go to Tailrace; waiting for the connector to publish its last rows");
+            if (Sql.isTrue(connection, "SELECT true FROM pg_replication_slots WHERE slot_name = ?", connector.slot())) {
+                awaitConnector(awaited.get(), timeout, "Tailrace's capture waits meanwhile");
+            } else {
+                progress.accept("warning: slot %s is gone; insert any rows again that the connector had not published"
+                        .formatted(connector.slot()));
+            }
+            Sql.run(connection, "UPDATE " + definitions + " SET awaited_lsn = NULL WHERE slot = ?", connector.slot());
+        }
+        progress.accept(
+                "Tailrace publishes %s. Delete the connector, then free its WAL: SELECT pg_drop_replication_slot('%s')"
+                        .formatted(table.qualified(), connector.slot()));
+    }
+
+    private void checkInstallation(TailraceConfig config) throws SQLException {
+        if (config.outbox().mode() != OutboxMode.TABLE) {
+            throw new StartRefused("moved rows pass through the outbox table: set outbox.mode to table");
+        }
+        String outbox = tables.qualified(tables.outbox());
+        require(
+                "Tailrace's schema or slot is missing or outdated: upgrade all parts and run tailrace db migrate",
+                """
+                SELECT true FROM pg_trigger t JOIN pg_proc f ON f.oid = t.tgfoid, pg_replication_slots
+                 WHERE tgrelid = to_regclass(?) AND tgenabled <> 'D' AND strpos(prosrc, ?) > 0 AND slot_name = ?""",
+                outbox,
+                MovedTables.ROW_NAME,
+                config.slot());
+        require(
+                "source.user must own %s, %s and publication %s: grant it the owners' roles"
+                        .formatted(outbox, table.qualified(), connector.publication()),
+                """
+                SELECT bool_and(pg_has_role(relowner, 'USAGE'))
+                  FROM (SELECT relowner FROM pg_class WHERE oid IN (?::regclass, ?::regclass)
+                        UNION SELECT pubowner FROM pg_publication WHERE pubname = ?) owners""",
+                outbox,
+                table.qualified(),
+                connector.publication());
+    }
+
+    private void checkPublication() throws SQLException {
+        require(
+                "this server may decode open transactions with an outdated publication, which would duplicate rows: update it to 15.13, 16.9, 17.5 or later",
+                """
+                SELECT v % 10000 >= CASE v / 10000 WHEN 15 THEN 13 WHEN 16 THEN 9 WHEN 17 THEN 5 ELSE 0 END
+                  FROM CAST(current_setting('server_version_num') AS int) v""");
+        require(
+                "%s is a partition: capture its parent, with publish_via_partition_root".formatted(table.qualified()),
+                "SELECT NOT relispartition FROM pg_class WHERE oid = ?::regclass",
+                table.qualified());
+        require(
+                "publication %s omits rows or columns of %s: publish all inserts, without row filter or column list"
+                        .formatted(connector.publication(), table.qualified()),
+                """
+                SELECT pubinsert AND rowfilter IS NULL AND attnames::text[] @> ? FROM pg_publication JOIN pg_publication_tables USING (pubname)
+                 WHERE pubname = ? AND schemaname = ? AND tablename = ?""",
+                Sql.array(connection, "text", definition.columns(), MovedTable.Column::name),
+                connector.publication(),
+                table.schema(),
+                table.name());
+    }
+
+    /** PostgreSQL does not record which publication a slot reads. */
+    private void checkSlots(String ownSlot, List<String> unrelated) throws SQLException {
+        List<String> slots = new ArrayList<>(Sql.list(
+                connection,
+                "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND plugin = 'pgoutput' AND slot_name <> ?",
+                row -> row.getString(1),
+                ownSlot));
+        if (!slots.remove(connector.slot())) {
+            throw new StartRefused("this database has no pgoutput slot %s: check slot.name and plugin.name"
+                    .formatted(connector.slot()));
+        }
+        slots.removeAll(unrelated);
+        if (!slots.isEmpty()) {
+            throw new StartRefused(
+                    "publication %s will be turned off for all its readers. If no other slot reads it, add --unrelated-slots %s; otherwise give the connector its own publication"
+                            .formatted(connector.publication(), String.join(",", slots)));
+        }
+    }
+
+    /** Earlier definitions stay, because rows in the WAL or the outbox refer to them. */
+    private void install() throws SQLException {
+        // Inserts queue behind a waiting lock.
+        Sql.run(connection, "SET LOCAL lock_timeout = '2s'");
+        String owner = text(
+                "SELECT relowner::regrole FROM pg_class WHERE oid = ?::regclass", tables.qualified(tables.outbox()));
+        Sql.run(connection, """
+                CREATE TABLE IF NOT EXISTS %1$s (id uuid PRIMARY KEY, slot text NOT NULL, definition text NOT NULL, awaited_lsn pg_lsn);
+                ALTER TABLE %1$s OWNER TO %2$s;
+                GRANT SELECT ON %1$s TO PUBLIC""".formatted(definitions, owner));
+        // Random, so that no row from before the check in fill_event can refer to it.
+        String id = text(
+                "SELECT coalesce(min(id::text), gen_random_uuid()::text) FROM " + definitions
+                        + " WHERE slot = ? AND definition = ?",
+                connector.slot(),
+                definition.toJson());
+        Sql.run(
+                connection,
+                "INSERT INTO " + definitions + " VALUES (?::uuid, ?, ?) ON CONFLICT DO NOTHING",
+                id,
+                connector.slot(),
+                definition.toJson());
+        String function = tables.qualified(text(
+                        "SELECT 'moved_' || left(encode(sha256(convert_to(?, 'UTF8')), 'hex'), 16)", table.qualified()))
+                + "()";
+        Sql.run(connection, table.functionSql(function, tables, id, definition));
+        // CREATE TRIGGER waits for all transactions that have inserted, and blocks new inserts until the commit.
+        Sql.run(connection, """
+                ALTER FUNCTION %1$s OWNER TO %2$s;
+                REVOKE ALL ON FUNCTION %1$s FROM PUBLIC;
+                CREATE OR REPLACE TRIGGER %3$s AFTER INSERT ON %4$s FOR EACH ROW EXECUTE FUNCTION %1$s;
+                ALTER TABLE %4$s ENABLE ALWAYS TRIGGER %3$s""".formatted(function, owner, OutboxTable.TRIGGER, table.qualified()));
+        if (!table.isMoved()) {
+            // Unlike DROP TABLE, this works for all kinds of publication, and a restarted connector does not undo it.
+            Sql.run(
+                    connection,
+                    "ALTER PUBLICATION " + TableNames.quoted(connector.publication()) + " SET (publish = '')");
+            Sql.run(
+                    connection,
+                    "UPDATE " + definitions + " SET awaited_lsn = pg_current_wal_insert_lsn() WHERE id = ?::uuid",
+                    id);
+        }
+    }
+
+    private void awaitConnector(String lsn, Duration timeout, String consequence) throws SQLException {
+        long start = System.nanoTime();
+        StoppableSleep pause = StoppableSleep.stoppedBy(new CountDownLatch(1));
+        while (!Sql.isTrue(
+                connection,
+                "SELECT confirmed_flush_lsn >= ?::pg_lsn FROM pg_replication_slots WHERE slot_name = ?",
+                lsn,
+                connector.slot())) {
+            writeMessage();
+            if (System.nanoTime() - start > timeout.toNanos() || !pause.sleep(POLL_INTERVAL)) {
+                throw new VerbFailedException(
+                        "Slot %s has not confirmed position %s. Check that the connector runs, then repeat the command. %s."
+                                .formatted(connector.slot(), lsn, consequence));
+            }
+        }
+    }
+
+    /** An idle connector confirms nothing, but messages reach it whatever its publication holds. Returns the position. */
+    private String writeMessage() throws SQLException {
+        return text("SELECT pg_logical_emit_message(true, 'tailrace.move-in', '')");
+    }
+
+    private void require(String problem, String sql, Object... parameters) throws SQLException {
+        if (!Sql.isTrue(connection, sql, parameters)) {
+            throw new StartRefused(problem);
+        }
+    }
+
+    private String text(String sql, Object... parameters) throws SQLException {
+        return Sql.one(connection, sql, row -> row.getString(1), parameters);
+    }
+}

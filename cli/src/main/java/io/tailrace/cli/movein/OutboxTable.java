@@ -1,0 +1,126 @@
+package io.tailrace.cli.movein;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.engine.debezium.EventRouterConverter;
+import io.tailrace.engine.debezium.MovedTable;
+import io.tailrace.engine.source.MovedTables;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The application's table that a connector captures.
+ *
+ * @param qualified the name for SQL, quoted as PostgreSQL prints it
+ * @param isMoved whether it has Tailrace's trigger
+ */
+record OutboxTable(String schema, String name, String qualified, boolean isMoved) {
+
+    static final String TRIGGER = "tailrace_move_in";
+
+    private static final String TABLES = """
+            SELECT n.nspname, c.relname, c.oid::regclass::text, t.oid IS NOT NULL
+              FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+              LEFT JOIN pg_trigger t ON t.tgrelid = c.oid AND t.tgname = ? AND t.tgparentid = 0
+             WHERE t.oid IS NOT NULL
+                OR (n.nspname, c.relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = ?)
+             ORDER BY 3""";
+
+    private static final String COLUMNS = """
+            SELECT attname, CASE typtype WHEN 'e' THEN 'enum' ELSE typname END, atttypmod,
+                   array_to_string(ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder), ','),
+                   NOT attnotnull, atthasdef
+              FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+             WHERE attrelid = ?::regclass AND attnum > 0 AND attname = ANY (?) AND attgenerated = ''
+             ORDER BY attnum""";
+
+    static OutboxTable find(Connection connection, ConnectorConfig connector) throws SQLException {
+        List<OutboxTable> tables = Sql.list(
+                        connection,
+                        TABLES,
+                        row -> new OutboxTable(row.getString(1), row.getString(2), row.getString(3), row.getBoolean(4)),
+                        TRIGGER,
+                        connector.publication())
+                .stream()
+                .filter(table -> connector.captures(table.schema, table.name))
+                .toList();
+        if (tables.isEmpty()) {
+            throw new StartRefused(
+                    "table.include.list matches no table of publication %s in this database: check publication.name and source.database"
+                            .formatted(connector.publication()));
+        }
+        if (tables.size() > 1) {
+            throw new StartRefused(
+                    "table.include.list matches %s: give the outbox table its own connector and publication"
+                            .formatted(
+                                    tables.stream().map(OutboxTable::qualified).toList()));
+        }
+        return tables.get(0);
+    }
+
+    MovedTable define(Connection connection, ConnectorConfig connector) throws SQLException {
+        List<MovedTable.Column> withDefault = new ArrayList<>();
+        List<MovedTable.Column> columns = Sql.list(
+                connection,
+                COLUMNS,
+                row -> {
+                    MovedTable.Column column = new MovedTable.Column(
+                            row.getString(1), row.getString(2), row.getInt(3), row.getString(4), row.getBoolean(5));
+                    if (row.getBoolean(6)) {
+                        withDefault.add(column);
+                    }
+                    return column;
+                },
+                qualified,
+                Sql.array(connection, "text", connector.columns(), column -> column));
+        MovedTable definition = connector.define(schema, name, columns);
+        for (MovedTable.Column column : withDefault) {
+            String alter = "ALTER TABLE %s ALTER %s".formatted(qualified, TableNames.quoted(column.name()));
+            if (EventRouterConverter.publishesDefault(definition, column.name())) {
+                throw new StartRefused(
+                        "schemas.enable publishes the default of column %s, which cannot be reproduced: %s DROP DEFAULT"
+                                .formatted(column.name(), alter));
+            }
+            if (column.nullable()) {
+                throw new StartRefused(
+                        "Debezium replaces NULL in column %s by its default, which cannot be reproduced: %s SET NOT NULL"
+                                .formatted(column.name(), alter));
+            }
+        }
+        return definition;
+    }
+
+    /**
+     * Returns the statement that creates the trigger's function. The function reads only NEW, so it works under any
+     * snapshot and for rows that are deleted at once. It uses format, because a cast could run the table owner's code.
+     */
+    String functionSql(String function, TableNames tables, String id, MovedTable definition) {
+        String values = definition.columns().stream()
+                .map(column -> "CASE WHEN NEW.%1$s IS NOT NULL THEN format('%%s', NEW.%1$s) END"
+                        .formatted(TableNames.quoted(column.name())))
+                .collect(Collectors.joining(", "));
+        String body =
+                """
+                BEGIN
+                    -- A role with EXECUTE could attach this function to a table of its own.
+                    IF coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass)::text <> %1$s THEN
+                        RAISE 'this trigger serves only %%: after a rename, repeat tailrace db move-in', %1$s;
+                    END IF;
+                    INSERT INTO %2$s (event_name, payload_binary)
+                    VALUES ('%3$s', convert_to(to_json(ARRAY['%4$s', %5$s])::text, 'UTF8'));
+                    RETURN NULL;
+                END""".formatted(literal(qualified), tables.qualified(tables.outbox()), MovedTables.ROW_NAME, id, values);
+        return """
+                CREATE OR REPLACE FUNCTION %s RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+                SET search_path = pg_catalog, pg_temp SET DateStyle = ISO SET TimeZone = UTC SET bytea_output = hex
+                SET quote_all_identifiers = off SET standard_conforming_strings = on AS %s""".formatted(function, literal(body));
+    }
+
+    private static String literal(String text) {
+        return "'" + text.replace("'", "''") + "'";
+    }
+}

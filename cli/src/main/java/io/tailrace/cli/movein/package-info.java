@@ -1,0 +1,5 @@
+/** Takes over an outbox table from Debezium's outbox event router. See docs/run/debezium.md. */
+@NullMarked
+package io.tailrace.cli.movein;
+
+import org.jspecify.annotations.NullMarked;

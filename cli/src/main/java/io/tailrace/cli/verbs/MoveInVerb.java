@@ -1,0 +1,82 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.config.SingleSourceOption;
+import io.tailrace.cli.movein.ChangeOver;
+import io.tailrace.cli.movein.ConnectorConfig;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code db move-in} verb. */
+@Command(
+        name = "move-in",
+        description = "Take over an outbox table from a running Debezium connector with EventRouter. Can be repeated.",
+        footer = "  tailrace db move-in connector.json --dry-run")
+final class MoveInVerb extends Verb {
+
+    @Mixin
+    private final SingleSourceOption config = new SingleSourceOption();
+
+    @Parameters(paramLabel = "<connector>", description = "The connector's JSON or properties file.")
+    private Path connectorFile = Path.of("");
+
+    @Option(
+            names = "--worker",
+            paramLabel = "<file>",
+            description = "The Connect worker's properties, for its converters.")
+    private @Nullable Path workerFile;
+
+    @Option(
+            names = "--unrelated-slots",
+            paramLabel = "<slots>",
+            description = "Slots that do not read the connector's publication, comma-separated.")
+    private String unrelatedSlots = "";
+
+    @Option(
+            names = "--wait-seconds",
+            paramLabel = "<n>",
+            description = "Limit of each wait for the connector. Default: ${DEFAULT-VALUE}.")
+    private int waitSeconds = 300;
+
+    @Option(names = "--dry-run", description = "Check, and change nothing.")
+    private boolean dryRun;
+
+    @Override
+    public Integer call() throws IOException, SQLException {
+        if (waitSeconds < 0) {
+            throw new UsageError("--wait-seconds must not be negative");
+        }
+        ConnectorConfig connector = new ConnectorConfig(connectorFile, workerFile);
+        TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+        try (Connection connection =
+                Sessions.of(loadedConfig.source(), SessionPurpose.SCHEMA).open()) {
+            ChangeOver changeOver =
+                    new ChangeOver(connection, loadedConfig, connector, ConfigOption.splitList(unrelatedSlots));
+            err().println(
+                            "note: engines and routers must run this release, and consumers need isolation.level=read_committed");
+            if (dryRun) {
+                out().println(changeOver.describe());
+            } else {
+                changeOver.run(Duration.ofSeconds(waitSeconds), line -> {
+                    out().println(line);
+                    out().flush();
+                });
+            }
+        }
+        return ExitCodes.OK;
+    }
+}

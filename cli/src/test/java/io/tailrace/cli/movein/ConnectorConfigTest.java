@@ -1,0 +1,89 @@
+package io.tailrace.cli.movein;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.engine.debezium.MovedTable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ConnectorConfigTest {
+
+    private static final String PROPERTIES = """
+            connector.class=io.debezium.connector.postgresql.PostgresConnector
+            database.password=hidden
+            database.user=${env:USER}
+            topic.prefix=shop
+            transforms=o
+            transforms.o.type=io.debezium.transforms.outbox.EventRouter
+            transforms.o.table.expand.json.payload=true
+            key.converter=org.apache.kafka.connect.storage.StringConverter
+            value.converter=org.apache.kafka.connect.json.JsonConverter
+            value.converter.basic.auth.user.info=hidden
+            """;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void readsAllFormatsAlikeAndStoresNoPassword() throws IOException {
+        String json = PROPERTIES
+                .lines()
+                .map(line -> '"' + line.replace("=", "\": \"") + '"')
+                .collect(Collectors.joining(",\n", "{", "}"))
+                .replace("\"true\"", "true");
+        String expected = define(PROPERTIES);
+        assertThat(expected).contains("table.expand.json.payload").doesNotContain("hidden");
+        for (String text : List.of(PROPERTIES, json, "{\"name\": \"n\", \"config\": " + json + ", \"tasks\": []}")) {
+            assertThat(define("\uFEFF" + text.replace("\n", " \r\n"))).isEqualTo(expected);
+        }
+        assertThatThrownBy(() -> define("{\n\"database.password\": hidden}"))
+                .hasMessageContaining("line 2")
+                .hasMessageNotContaining("hidden");
+        assertThatThrownBy(() -> define(PROPERTIES.replace("key.converter", "#")))
+                .hasMessageContainingAll("key.converter", "--worker");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "connector.class=io.debezium.connector.mysql.MySqlConnector",
+                "value.converter=io.confluent.connect.avro.AvroConverter",
+                "value.converter=io.debezium.converters.BinaryDataConverter",
+                "transforms=o,unwrap",
+                "transforms=",
+                "transforms.o.tracing.span.context.field=span",
+                "transforms.o.table.op.invalid.behavior=fatal",
+                "transforms.o.route.topic.replacement=${env:TOPIC}",
+                "transforms.o.negate=true",
+                "column.mask.with.3.chars=.*",
+                "skipped.operations=c",
+                "producer.override.partitioner.class=Custom",
+                "unknown.option=1"
+            })
+    void refusesOptionByName(String option) {
+        assertThatThrownBy(() -> define(PROPERTIES + option))
+                .isInstanceOf(StartRefused.class)
+                .hasMessageContaining(option.substring(0, option.indexOf('=')));
+    }
+
+    private String define(String text) throws IOException {
+        ConnectorConfig config = new ConnectorConfig(Files.writeString(directory.resolve("connector"), text), null);
+        return config.define(
+                        "public",
+                        "outbox",
+                        Stream.of("id", "aggregatetype", "aggregateid", "payload")
+                                .map(name -> new MovedTable.Column(name, "text", -1, "", true))
+                                .toList())
+                .toJson();
+    }
+}
