@@ -99,13 +99,15 @@ CREATE OR REPLACE FUNCTION ${schema}.claim_command(
 DECLARE
     c ${command}%ROWTYPE;
     lim text := p_limit_ms::text;
+    -- An assignment costs less than PERFORM, which runs a query.
+    ignored text;
 BEGIN
     -- A worker that hangs or disappears loses its transaction and its locks.
-    PERFORM set_config('idle_in_transaction_session_timeout', lim, true), set_config('statement_timeout', lim, true),
+    ignored := concat(set_config('idle_in_transaction_session_timeout', lim, true), set_config('statement_timeout', lim, true),
         set_config('tcp_keepalives_idle', '10', true), set_config('tcp_keepalives_interval', '10', true),
-        set_config('tcp_keepalives_count', '3', true);
+        set_config('tcp_keepalives_count', '3', true));
     IF current_setting('server_version_num')::int >= 170000 THEN
-        PERFORM set_config('transaction_timeout', lim, true);
+        ignored := set_config('transaction_timeout', lim, true);
     END IF;
 
     IF p_key IS NOT NULL AND NOT pg_try_advisory_xact_lock(${schema}.lock_key('commands', p_source, p_key)) THEN
@@ -144,12 +146,16 @@ BEGIN
         verdict := 'SETTLED';
         RETURN;
     END IF;
-    row_not_before_ms := ${schema}.millis(c.not_before);
-    row_first_failed_ms := ${schema}.millis(c.first_failed_at);
-    row_failed_ms := ${schema}.millis(c.failed_at);
-    row_reason := c.reason;
-    row_error := c.last_error;
-    wait_ms := ${schema}.millis_until(greatest(c.run_at, c.not_before));
+    -- Most commands are due and have never waited. They skip these calls, which each transaction would have to prepare.
+    wait_ms := 0;
+    IF c.run_at > clock_timestamp() OR num_nonnulls(c.not_before, c.first_failed_at, c.failed_at, c.reason, c.last_error) > 0 THEN
+        row_not_before_ms := ${schema}.millis(c.not_before);
+        row_first_failed_ms := ${schema}.millis(c.first_failed_at);
+        row_failed_ms := ${schema}.millis(c.failed_at);
+        row_reason := c.reason;
+        row_error := c.last_error;
+        wait_ms := ${schema}.millis_until(greatest(c.run_at, c.not_before));
+    END IF;
     IF c.turn > p_turn THEN
         verdict := 'REPEAT';
         wait_ms := ${schema}.millis_until(c.not_before);
@@ -163,6 +169,11 @@ BEGIN
     ELSIF c.claim_token IS NOT NULL THEN
         verdict := 'EXPIRED';
         UPDATE ${command} t SET claim_token = NULL, claimed_until = NULL WHERE t.id = p_id;
+    ELSIF c.place IS NULL AND (SELECT t.place FROM ${command} t
+            WHERE t.ordering_key = c.ordering_key AND t.place IS NOT NULL AND (t.status = 'PENDING' OR t.halts)
+            ORDER BY t.place LIMIT 1) IS NULL THEN
+        -- Waiting and leased commands have a place, so one lookup rules out both cases below.
+        verdict := 'RUN';
     ELSE
         met := ${schema}.waiting_before(c.ordering_key, coalesce(c.place, p_place), c.id);
         verdict := CASE WHEN met IS NULL THEN 'RUN' ELSE 'BEHIND' END;
@@ -196,7 +207,7 @@ BEGIN
         lag_ms := greatest(0, EXTRACT(epoch FROM clock_timestamp()
             - CASE WHEN isfinite(c.run_at) THEN greatest(c.run_at, c.not_before) ELSE coalesce(c.not_before, c.created_at) END) * 1000)::bigint;
         -- Read by is_run_here.
-        PERFORM set_config('tailrace.running_command', p_id::text, true);
+        ignored := set_config('tailrace.running_command', p_id::text, true);
     END IF;
 END
 $sql$;

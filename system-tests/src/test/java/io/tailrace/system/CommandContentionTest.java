@@ -204,6 +204,7 @@ class CommandContentionTest {
         });
         CompletableFuture<Integer> cancels = CompletableFuture.supplyAsync(
                 () -> callOnRandomRows(ids.subList(0, 3 * rows / 4), "cancel_command", 1, 150));
+        await("a command can be requeued").atMost(TIMEOUT).until(() -> countRacedCommands("status = 'DEAD'") > 2);
         CompletableFuture<Integer> requeues =
                 CompletableFuture.supplyAsync(() -> callOnRandomRows(ids, "requeue_command", 2, 1_500));
         int cancelled = cancels.get();
