@@ -214,6 +214,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         KafkaRaftServer starting = null;
         try {
             starting = new KafkaRaftServer(config, Time.SYSTEM);
+            TransactionMarkerFix.applyDuring(starting, outcome);
             starting.startup();
             if (outcome.complete(starting)) {
                 return;

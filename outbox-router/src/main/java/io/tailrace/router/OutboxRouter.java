@@ -7,6 +7,7 @@ import io.tailrace.broker.GroupOffsetInitializer;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.PartitionCountCheck;
+import io.tailrace.broker.PeriodicTask;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.broker.TopicSpec;
@@ -36,6 +37,7 @@ import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.router.topology.DeadLetterMonitor;
 import io.tailrace.router.topology.DestinationMonitor;
 import io.tailrace.router.topology.DestinationMonitor.MonitoredTopics;
+import io.tailrace.router.topology.HangingTransactionMonitor;
 import io.tailrace.router.topology.IntakeGate;
 import io.tailrace.router.topology.RouterBacklogMonitor;
 import io.tailrace.router.topology.RouterGroupMembership;
@@ -85,6 +87,7 @@ public final class OutboxRouter implements Part {
     private final Map<String, DeadLetterMetrics> deadLetterMetricsByTopic = new LinkedHashMap<>();
 
     private final BacklogMetrics pending;
+    private final HangingTransactionMonitor hanging;
     private final Clock clock;
     private final LaneLimits limits;
     private final RouterState state = new RouterState();
@@ -113,6 +116,7 @@ public final class OutboxRouter implements Part {
     OutboxRouter(TailraceConfig config, MeterRegistry registry, Clock clock, LaneLimits limits) {
         this.limits = limits;
         this.config = config;
+        this.hanging = new HangingTransactionMonitor(config);
         this.topics = config.topicNames();
         this.metrics = new RouterMetrics(registry, clock);
         for (String channel : config.channels()) {
@@ -197,8 +201,9 @@ public final class OutboxRouter implements Part {
             return health;
         }
         // The topic checks identify the cause more precisely than a stream thread's exception does.
-        Optional<String> problem =
-                gate.pauseReason().or(health.state() == State.STARTING ? Optional::empty : destinationProblems);
+        Optional<String> problem = gate.pauseReason()
+                .or(hanging::problem)
+                .or(health.state() == State.STARTING ? Optional::empty : destinationProblems);
         return problem.map(detail -> new Health(State.WAITING, detail)).orElse(health);
     }
 
@@ -304,6 +309,7 @@ public final class OutboxRouter implements Part {
         RouterContext context = new RouterContext(
                 topics, config.subscriptionNames(), decider, rules, metrics, clock, firstOffsets::readsRetryTopic);
         startMetricCollectors(admin);
+        register(hanging.start(admin), PeriodicTask::close);
         register(new DeadLetterGuard(config).start(), DeadLetterGuard::close);
         register(new CheckpointWriter(config), CheckpointWriter::close);
         Function<String, Set<String>> begun =

@@ -17,7 +17,9 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.streams.KafkaClientSupplier;
 import org.apache.kafka.streams.processor.internals.StreamsPartitionAssignor;
 
@@ -75,7 +77,7 @@ record RouterClientSupplier(
      * A producer that avoids added partitions, journals committed offsets and reports send failures before they end the
      * stream thread.
      */
-    private static final class RouterProducer extends KafkaClients.ByteProducer {
+    static final class RouterProducer extends KafkaClients.ByteProducer {
 
         private final RejectionTracker.ProducerTracker tracker;
         private final KeyPartitions partitions;
@@ -95,8 +97,27 @@ record RouterClientSupplier(
         @Override
         public void sendOffsetsToTransaction(
                 Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group) {
-            super.sendOffsetsToTransaction(offsets, group);
-            journal.write(this, offsets);
+            failThreadOnTimeout(() -> {
+                super.sendOffsetsToTransaction(offsets, group);
+                journal.write(this, offsets);
+            });
+        }
+
+        @Override
+        public void commitTransaction() {
+            failThreadOnTimeout(super::commitTransaction);
+        }
+
+        /**
+         * After a timeout, Kafka Streams rebuilds only the tasks that have read a record. A task that only fired timers
+         * would keep stores from which undelivered rows are deleted. Any other error rebuilds all tasks.
+         */
+        private static void failThreadOnTimeout(Runnable step) {
+            try {
+                step.run();
+            } catch (TimeoutException e) {
+                throw new KafkaException("the outcome of a commit is unknown", e);
+            }
         }
 
         @Override
