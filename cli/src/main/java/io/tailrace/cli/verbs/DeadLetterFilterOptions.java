@@ -6,6 +6,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.ErrorPattern;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -42,6 +43,15 @@ final class DeadLetterFilterOptions {
     @Option(names = "--key", paramLabel = "<key>", description = "Only this ordering key.")
     private @Nullable String key;
 
+    @Option(names = "--error", paramLabel = "<error id>", description = "Only this error, as `dlq groups` names it.")
+    private @Nullable String error;
+
+    @Option(
+            names = "--text",
+            paramLabel = "<text>",
+            description = "Only with this text in the id, name, key, reason or first line of the error, in any case.")
+    private @Nullable String text;
+
     @Option(names = "--limit", paramLabel = "<n>", description = "Only the first <n> dead letters of each channel.")
     private int limit = Integer.MAX_VALUE;
 
@@ -77,6 +87,8 @@ final class DeadLetterFilterOptions {
                 && reason == null
                 && name == null
                 && key == null
+                && error == null
+                && text == null
                 && limit == Integer.MAX_VALUE;
     }
 
@@ -98,7 +110,13 @@ final class DeadLetterFilterOptions {
             // An empty id set means no filter, and would select every dead letter.
             throw new UsageError("--id is empty; give an id that 'tailrace dlq list' prints");
         }
+        if (error != null && !ErrorPattern.isId(error)) {
+            throw new UsageError(
+                    "--error takes an error id that 'tailrace dlq groups' prints; --text searches messages");
+        }
         return new DeadLetterFilter(rows, checkedReason(), nonBlank(name, "--name"), Optional.ofNullable(key), limit)
+                .withError(Optional.ofNullable(error))
+                .withText(nonBlank(text, "--text"))
                 .failedIn(windowOptions.window());
     }
 

@@ -11,15 +11,12 @@ import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.operations.deadletter.Replay.Completion;
-import io.tailrace.operations.deadletter.Replay.Outcome;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -81,7 +78,7 @@ public final class DlqVerbs extends Verb.Group {
             DeadLetterFilter requested = selection.selection();
             if (selection.isUnfiltered() && !all && !dryRun) {
                 throw new UsageError(
-                        "select dead letters with --id, --reason, --name, --key, --since, --until or --limit, or use --all");
+                        "select dead letters with --id, --reason, --name, --key, --error, --text, --since, --until or --limit, or use --all");
             }
             TailraceConfig loadedConfig = selection.mayIncludeCommands()
                     ? config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES)
@@ -246,22 +243,14 @@ public final class DlqVerbs extends Verb.Group {
                 err().println(
                                 ("%s: %s (listed below), then the operation failed: %s. The outcome of the other %d rows is unknown. Run "
                                                 + "it again: no row is processed twice.")
-                                        .formatted(
-                                                channel, formatCounts(report), report.because(), report.remaining()));
+                                        .formatted(channel, report.counts(), report.because(), report.remaining()));
                 return ExitCodes.FAILED;
             }
             if (!report.rows().isEmpty()) {
-                err().println("%s: %s".formatted(channel, formatCounts(report))
+                err().println("%s: %s".formatted(channel, report.counts())
                         + (report.request().dryRun() ? "; nothing was written" : ""));
             }
             return report.isDone() ? ExitCodes.OK : ExitCodes.FAILED;
-        }
-
-        private static String formatCounts(Replay.ActionReport report) {
-            return Arrays.stream(Outcome.values())
-                    .filter(outcome -> report.count(outcome) > 0)
-                    .map(outcome -> report.count(outcome) + " " + outcome.text())
-                    .collect(Collectors.joining(", "));
         }
 
         static OutputRow row(Replay.LetterResult replayed) {

@@ -3,14 +3,7 @@ package io.tailrace.cli.verbs;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.operations.TimeWindow;
 import java.time.Clock;
-import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalDate;
-import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
@@ -18,8 +11,6 @@ import picocli.CommandLine.TypeConversionException;
 
 /** The {@code --since} and {@code --until} options, which select a time window. */
 final class TimeWindowOptions {
-
-    private static final Pattern AGE = Pattern.compile("([0-9]{1,5})([smhd])");
 
     @Option(
             names = "--since",
@@ -49,19 +40,10 @@ final class TimeWindowOptions {
     }
 
     static Instant parse(String text, Instant now) {
-        Matcher age = AGE.matcher(text);
-        if (age.matches()) {
-            return now.minus(Duration.parse((age.group(2).equals("d") ? "P" : "PT") + text));
-        }
         try {
-            // PostgreSQL prints a space between date and time.
-            return text.contains(":")
-                    ? OffsetDateTime.parse(text.replace(' ', 'T')).toInstant()
-                    : LocalDate.parse(text).atStartOfDay().toInstant(ZoneOffset.UTC);
-        } catch (DateTimeException e) {
-            throw new TypeConversionException(
-                    "'%s' is not a time: write an instant with its offset (2030-01-01T09:00:00Z), a date (2030-01-01) or an age (2h)"
-                            .formatted(text));
+            return TimeWindow.parseTime(text, now);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(e.getMessage());
         }
     }
 

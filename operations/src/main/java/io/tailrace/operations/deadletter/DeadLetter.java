@@ -10,6 +10,7 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.OperatorDatabase;
 import java.time.Instant;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -36,7 +37,10 @@ public record DeadLetter(
         long offset,
         long writtenAtMs,
         String key,
-        int payloadBytes) {
+        int payloadBytes)
+        implements LetterFields {
+
+    private static final int MAX_SUMMARY_LENGTH = 300;
 
     /** Whether the record value contains the row's payload. */
     public enum Payload {
@@ -51,6 +55,7 @@ public record DeadLetter(
      * Returns a stable id that is unique even if several rows share a row id. It consists of the row id and a digest
      * (see {@link DeadLetterIds}), and is accepted wherever a row id is.
      */
+    @Override
     public String letterId() {
         return DeadLetterIds.of(channel, rowId, headers);
     }
@@ -84,15 +89,18 @@ public record DeadLetter(
     }
 
     /** Returns the event or command name, or an empty string if it was unreadable. */
+    @Override
     public String name() {
         return text(HeaderName.CE_TYPE);
     }
 
     /** Returns the source database as {@code <namespace>/<database>}. */
+    @Override
     public String source() {
         return text(HeaderName.CE_SOURCE);
     }
 
+    @Override
     public Optional<String> orderingKey() {
         return headers.text(HeaderName.CE_PARTITIONKEY);
     }
@@ -101,6 +109,7 @@ public record DeadLetter(
      * Returns the text of a {@link io.tailrace.contract.record.Reason}. A newer release may have written an unknown
      * one.
      */
+    @Override
     public String reason() {
         return text(HeaderName.REASON);
     }
@@ -115,6 +124,36 @@ public record DeadLetter(
 
     public String errorMessage() {
         return text(HeaderName.ERROR_MESSAGE);
+    }
+
+    /** Returns the start of the error message's first line. Later lines often quote the row. */
+    public String errorSummary() {
+        String message = errorMessage().strip();
+        int lineEnd = message.indexOf('\n');
+        String line = lineEnd < 0 ? message : message.substring(0, lineEnd);
+        return line.codePointCount(0, line.length()) > MAX_SUMMARY_LENGTH
+                ? line.substring(0, line.offsetByCodePoints(0, MAX_SUMMARY_LENGTH)) + "…"
+                : line;
+    }
+
+    @Override
+    public String errorId() {
+        return errorPattern().id();
+    }
+
+    public ErrorPattern errorPattern() {
+        return ErrorPattern.of(errorClass(), errorSummary());
+    }
+
+    @Override
+    public String searchText() {
+        return String.join("\n", rowId, name(), orderingKey().orElse(""), reason(), errorClass(), errorSummary())
+                .toLowerCase(Locale.ROOT);
+    }
+
+    @Override
+    public Instant lastFailure() {
+        return failedAt().orElseGet(() -> Instant.ofEpochMilli(writtenAtMs));
     }
 
     /** Returns the time of the last failed attempt. */

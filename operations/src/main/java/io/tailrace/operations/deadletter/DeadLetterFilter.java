@@ -3,8 +3,8 @@ package io.tailrace.operations.deadletter;
 import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;
-import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -19,6 +19,8 @@ import java.util.stream.Collectors;
  * @param sources {@code ce_source} values; empty for all
  * @param limit the maximum number of results, applied after sorting; at least 1
  * @param failed matches the time of the last failure, or the record timestamp if that is unknown
+ * @param error an {@link ErrorPattern#id}
+ * @param text a part of the row id, name, key, reason, error class or error summary, in any case
  */
 public record DeadLetterFilter(
         Set<String> rowIds,
@@ -27,7 +29,9 @@ public record DeadLetterFilter(
         Optional<String> orderingKey,
         Set<String> sources,
         int limit,
-        TimeWindow failed) {
+        TimeWindow failed,
+        Optional<String> error,
+        Optional<String> text) {
 
     public static final DeadLetterFilter ALL =
             new DeadLetterFilter(Set.of(), Optional.empty(), Optional.empty(), Optional.empty(), Integer.MAX_VALUE);
@@ -50,19 +54,36 @@ public record DeadLetterFilter(
             Optional<String> name,
             Optional<String> orderingKey,
             int limit) {
-        this(rowIds, reason, name, orderingKey, Set.of(), limit, TimeWindow.UNBOUNDED);
+        this(
+                rowIds,
+                reason,
+                name,
+                orderingKey,
+                Set.of(),
+                limit,
+                TimeWindow.UNBOUNDED,
+                Optional.empty(),
+                Optional.empty());
     }
 
     public DeadLetterFilter withSources(Set<String> newSources) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, newSources, limit, failed);
+        return new DeadLetterFilter(rowIds, reason, name, orderingKey, newSources, limit, failed, error, text);
     }
 
     public DeadLetterFilter withLimit(int newLimit) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, newLimit, failed);
+        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, newLimit, failed, error, text);
     }
 
     public DeadLetterFilter failedIn(TimeWindow window) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, window);
+        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, window, error, text);
+    }
+
+    public DeadLetterFilter withError(Optional<String> errorId) {
+        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, failed, errorId, text);
+    }
+
+    public DeadLetterFilter withText(Optional<String> part) {
+        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, failed, error, part);
     }
 
     public static DeadLetterFilter ofRows(Set<String> rowIds) {
@@ -87,6 +108,11 @@ public record DeadLetterFilter(
 
     /** Tests all criteria but the limit. */
     Predicate<DeadLetter> matcher() {
+        return fieldMatcher()::test;
+    }
+
+    Predicate<LetterFields> fieldMatcher() {
+        String part = text.orElse("").toLowerCase(Locale.ROOT);
         // A letter id is a digest, so it is computed only for these rows.
         Set<String> candidates = rowIds.stream().map(DeadLetterIds::rowId).collect(Collectors.toSet());
         Optional<String[]> nameParts = name.map(pattern -> pattern.split("\\*", -1));
@@ -95,15 +121,15 @@ public record DeadLetterFilter(
                         || rowIds.contains(letter.rowId())
                         || (candidates.contains(letter.rowId()) && rowIds.contains(letter.letterId())))
                 && (sources.isEmpty() || sources.contains(letter.source()))
-                && (isAnyTime
-                        || failed.contains(
-                                letter.failedAt().orElseGet(() -> Instant.ofEpochMilli(letter.writtenAtMs()))))
+                && (isAnyTime || failed.contains(letter.lastFailure()))
                 && reason.map(wanted -> wanted.equals(letter.reason())).orElse(true)
                 && nameParts.map(wanted -> matchesName(wanted, letter.name())).orElse(true)
                 && orderingKey
                         .map(wanted ->
                                 letter.orderingKey().filter(wanted::equals).isPresent())
-                        .orElse(true);
+                        .orElse(true)
+                && (part.isEmpty() || letter.searchText().contains(part))
+                && (error.isEmpty() || error.get().equals(letter.errorId()));
     }
 
     /** Matches the literal parts between the wildcards from left to right. */

@@ -1,9 +1,11 @@
 package io.tailrace.operations.deadletter;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** The request and result types for replaying, skipping and discarding dead letters. */
 public final class Replay {
@@ -219,6 +221,26 @@ public final class Replay {
 
         public long count(Outcome outcome) {
             return rows.stream().filter(row -> row.outcome() == outcome).count();
+        }
+
+        /** Returns the counts by outcome, such as {@code 2 replayed, 1 malformed}. */
+        public String counts() {
+            return Arrays.stream(Outcome.values())
+                    .filter(outcome -> count(outcome) > 0)
+                    .map(outcome -> count(outcome) + " " + outcome.text())
+                    .collect(Collectors.joining(", "));
+        }
+
+        /** Returns the counts and, if the action did not complete, the cause. */
+        public String summary() {
+            return switch (completion) {
+                case COMPLETE -> rows.isEmpty() ? "no dead letter matched" : counts();
+                case FENCED ->
+                    "%s (%s left to another operator, who took over)"
+                            .formatted(counts(), remaining)
+                            .strip();
+                case FAILED -> "%s (%s left after a failure: %s)".formatted(counts(), remaining, because);
+            };
         }
 
         /** Whether the action completed and no selected row needs further action. */

@@ -1,0 +1,170 @@
+package io.tailrace.operations;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.TopicFollower;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.utils.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The log of who did what: one record for each action, in the operations topic. The key is {@code log/<uuid>}, and the
+ * value has the tab-separated fields of {@link #record}. Thread-safe.
+ */
+public final class OperatorLog {
+
+    public static final int MAX_ENTRIES = 10_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(OperatorLog.class);
+    private static final String PREFIX = "log/";
+    private static final int MAX_FIELD_LENGTH = 500;
+    private static final int CONNECT_TIMEOUT_MS = 1000;
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Longer than another writer's transaction may stay open. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
+
+    private final TailraceConfig config;
+    private final String topic;
+    private final TopicFollower follower;
+    private final Deque<Entry> entries = new ArrayDeque<>();
+
+    /** An action, with the time when it ended. */
+    public record Entry(Instant at, String who, String action, String target, String result, String why) {}
+
+    public OperatorLog(TailraceConfig config) {
+        this.config = config;
+        this.topic = config.topicNames().operations();
+        this.follower = new TopicFollower(config.kafka(), topic, Clock.systemUTC());
+    }
+
+    /**
+     * Records an action that has ended. Never throws, because the action stays in effect: if Kafka does not take the
+     * entry within five seconds, it goes to the process's log as a warning.
+     *
+     * @param action the verb of the command line, such as {@code commands cancel}
+     * @param target the row id, name or filter
+     * @param why the operator's reason; may be empty
+     */
+    public void record(String who, String action, String target, String result, String why) {
+        String line = Stream.of(who, action, target, result, why)
+                .map(field -> field.length() > MAX_FIELD_LENGTH ? field.substring(0, MAX_FIELD_LENGTH) + "…" : field)
+                .map(SafeText::singleLine)
+                .collect(Collectors.joining("\t"));
+        // The clients' timeouts cover neither name resolution nor logins.
+        FutureTask<Boolean> write = new FutureTask<>(() -> write(line), true);
+        Thread writer = new Thread(write, "tailrace-operator-log");
+        writer.setDaemon(true);
+        writer.start();
+        try {
+            write.get(WRITE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            warn(line, KafkaErrors.describe(Objects.requireNonNullElse(e.getCause(), e), config.kafka()));
+        } catch (TimeoutException e) {
+            // The writer goes on until the clients time out, if the process lives that long.
+            warn(line, "Kafka did not answer in time");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            warn(line, "interrupted");
+        }
+    }
+
+    private static void warn(String line, String cause) {
+        LOG.warn(
+                "This action may be missing from `tailrace log` ({}): {}",
+                cause,
+                line.strip().replace("\t", ", "));
+    }
+
+    private void write(String line) {
+        String servers = config.kafka().bootstrapServers();
+        // Kafka's clients retry a refused connection until their timeout.
+        if (Arrays.stream(servers.split(",")).map(String::strip).noneMatch(OperatorLog::acceptsConnections)) {
+            throw new KafkaException("Kafka at " + servers + " does not answer");
+        }
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            // A producer could make the broker create the topic, without compaction.
+            if (AdminCalls.describeExisting(admin, List.of(topic)).isEmpty()) {
+                throw new KafkaException("topic " + topic + " is missing");
+            }
+        }
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(config.kafka()))) {
+            byte[] key = Bytes.utf8(PREFIX + UUID.randomUUID()).array();
+            AdminCalls.await(producer.send(
+                    new ProducerRecord<>(topic, 0, key, Bytes.utf8(line).array())));
+        }
+    }
+
+    private static boolean acceptsConnections(String server) {
+        try {
+            int port = Objects.requireNonNullElse(Utils.getPort(server), 0);
+            return Arrays.stream(InetAddress.getAllByName(Utils.getHost(server)))
+                    .anyMatch(address -> connects(new InetSocketAddress(address, port)));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static boolean connects(InetSocketAddress address) {
+        try (Socket socket = new Socket()) {
+            socket.connect(address, CONNECT_TIMEOUT_MS);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns up to {@link #MAX_ENTRIES} entries, newest first. Later calls read only new records.
+     *
+     * @throws KafkaException if Kafka is unreachable or the topic is missing
+     */
+    public synchronized List<Entry> latest() {
+        follower.catchUp(READ_TIMEOUT, entries::clear, this::add);
+        return List.copyOf(entries);
+    }
+
+    private void add(ConsumerRecord<byte[], byte[]> record) {
+        if (record.key() == null
+                || record.value() == null
+                || !Bytes.of(record.key()).utf8().startsWith(PREFIX)) {
+            return;
+        }
+        // Missing fields read as empty, and further ones are ignored.
+        String[] fields = (Bytes.of(record.value()).utf8() + "\t".repeat(4)).split("\t", -1);
+        Instant at = Instant.ofEpochMilli(record.timestamp());
+        entries.addFirst(new Entry(at, fields[0], fields[1], fields[2], fields[3], fields[4]));
+        if (entries.size() > MAX_ENTRIES) {
+            entries.removeLast();
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.contract.record.Bytes;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/**
+ * An error without the parts that differ from row to row.
+ *
+ * @param message with {@code #} in place of each number, id and e-mail address
+ */
+public record ErrorPattern(String errorClass, String message) {
+
+    private static final int ID_LENGTH = 12;
+    private static final Pattern ID = Pattern.compile("[0-9a-f]{" + ID_LENGTH + "}");
+
+    /** Replaces each word that contains a digit or an at sign. A regular expression takes several times as long. */
+    static ErrorPattern of(String errorClass, String message) {
+        StringBuilder pattern = new StringBuilder(message.length());
+        int wordStart = 0;
+        boolean varies = false;
+        for (int i = 0; i <= message.length(); i++) {
+            char next = i < message.length() ? message.charAt(i) : ' ';
+            if (Character.isDigit(next) || next == '@') {
+                varies = true;
+            } else if (!Character.isLowerCase(next) && !Character.isUpperCase(next) && "-_.+".indexOf(next) < 0) {
+                pattern.append(varies ? "#" : message.substring(wordStart, i)).append(next);
+                wordStart = i + 1;
+                varies = false;
+            }
+        }
+        return new ErrorPattern(errorClass, pattern.toString().strip());
+    }
+
+    /** Returns a digest that names this pattern in addresses and on the command line. */
+    public String id() {
+        UUID digest =
+                UUID.nameUUIDFromBytes(Bytes.utf8(errorClass + "\n" + message).array());
+        return digest.toString().replace("-", "").substring(0, ID_LENGTH);
+    }
+
+    public static boolean isId(String text) {
+        return ID.matcher(text).matches();
+    }
+}
