@@ -17,9 +17,20 @@ import java.util.UUID;
 public final class OperatorDatabase {
 
     private final SourceConfig source;
+    private final SessionPurpose purpose;
 
     public OperatorDatabase(SourceConfig source) {
+        this(source, SessionPurpose.OPERATOR);
+    }
+
+    private OperatorDatabase(SourceConfig source, SessionPurpose purpose) {
         this.source = source;
+        this.purpose = purpose;
+    }
+
+    /** Returns an instance for repeated reads. Its statements time out after 2 s and use no parallel workers. */
+    public static OperatorDatabase forConsole(SourceConfig source) {
+        return new OperatorDatabase(source, SessionPurpose.CONSOLE);
     }
 
     public interface SqlCallback<T> {
@@ -31,8 +42,7 @@ public final class OperatorDatabase {
      * @throws OperationFailedException if a statement fails; the message names the database
      */
     public <T> T call(String operation, SqlCallback<T> callback) {
-        try (Connection connection =
-                Sessions.of(source, SessionPurpose.OPERATOR).open()) {
+        try (Connection connection = Sessions.of(source, purpose).open()) {
             T result = callback.apply(connection);
             if (!connection.getAutoCommit()) {
                 // A pooler discards a server connection that is left in a transaction.

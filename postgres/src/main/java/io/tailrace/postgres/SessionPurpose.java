@@ -10,6 +10,8 @@ public enum SessionPurpose {
     UPKEEP("tailrace upkeep", 10, 45),
     /** Statements of an operator's command. */
     OPERATOR("tailrace operator", 10, 40),
+    /** Reads of the web console, which must not load the database. */
+    CONSOLE("tailrace console", 5, 10),
     /** Schema migrations and checks, which have no time limit. */
     SCHEMA("tailrace", 10, 0);
 

@@ -90,9 +90,16 @@ public final class SessionSettings {
                     "'pg_catalog, ' || pg_catalog.current_setting('search_path')",
                     local));
         }
+        if (purpose == SessionPurpose.CONSOLE) {
+            settings.add("max_parallel_workers_per_gather=0");
+        }
         settings.forEach(
                 setting -> calls.add("pg_catalog.set_config('%s', %s)".formatted(setting.replace("=", "', '"), local)));
-        String timeout = purpose == SessionPurpose.UPKEEP || purpose == SessionPurpose.OPERATOR ? "'30s'" : "0";
+        String timeout = switch (purpose) {
+            case CONSOLE -> "'2s'";
+            case UPKEEP, OPERATOR -> "'30s'";
+            case ENGINE, WORKER, SCHEMA -> "0";
+        };
         return (local ? "SET LOCAL" : "SET") + " statement_timeout = " + timeout + "; SELECT "
                 + String.join(", ", calls);
     }

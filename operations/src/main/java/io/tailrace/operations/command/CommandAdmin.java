@@ -75,11 +75,11 @@ public final class CommandAdmin {
     private final boolean isDryRun;
 
     public CommandAdmin(SourceConfig source) {
-        this(source, false);
+        this(source, new OperatorDatabase(source), false);
     }
 
-    private CommandAdmin(SourceConfig source, boolean isDryRun) {
-        this.database = new OperatorDatabase(source);
+    private CommandAdmin(SourceConfig source, OperatorDatabase database, boolean isDryRun) {
+        this.database = database;
         this.tables = source.tables();
         this.table = tables.qualified(tables.internalCommand());
         this.isDryRun = isDryRun;
@@ -87,7 +87,12 @@ public final class CommandAdmin {
 
     /** Returns an instance that reports the result of each change and then rolls the change back. */
     public static CommandAdmin dryRun(SourceConfig source) {
-        return new CommandAdmin(source, true);
+        return new CommandAdmin(source, new OperatorDatabase(source), true);
+    }
+
+    /** Returns an instance with the limits of {@link OperatorDatabase#forConsole}. */
+    public static CommandAdmin forConsole(SourceConfig source) {
+        return new CommandAdmin(source, OperatorDatabase.forConsole(source), false);
     }
 
     /** The result of an action on a command, as returned by the schema's SQL functions. */
