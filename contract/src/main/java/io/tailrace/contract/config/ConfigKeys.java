@@ -293,6 +293,22 @@ final class ConfigKeys {
     static final ConfigKey<Integer> HTTP_PORT =
             key("http.port", ValueType.NUMBER.between(0, 65_535), 9464, "0 takes a free port.");
 
+    static final ConfigKey<Boolean> CONSOLE_ENABLED =
+            key("console.enabled", ValueType.BOOLEAN, false, "`run` serves the web console.");
+    static final ConfigKey<String> CONSOLE_HOST = key(
+            "console.host",
+            AddressParser.LISTEN_HOST,
+            ConsoleConfig.DEFAULT_HOST,
+            "Listen address. Needs `users` unless loopback.");
+    static final ConfigKey<Integer> CONSOLE_PORT = key(
+            "console.port", ValueType.NUMBER.between(0, 65_535), ConsoleConfig.DEFAULT_PORT, "0 takes a free port.");
+    static final ConfigKey<Boolean> CONSOLE_READ_ONLY =
+            key("console.read-only", ValueType.BOOLEAN, true, "Refuses all actions.");
+    static final ConfigKey<Boolean> CONSOLE_SHOW_PAYLOADS =
+            key("console.show-payloads", ValueType.BOOLEAN, false, "Shows redacted payloads.");
+    static final ConfigKey<String> CONSOLE_USERS =
+            key("console.users.*", ValueType.TEXT, "", "That user's password. Never printed.");
+
     static final List<ConfigKey<?>> ALL = List.copyOf(DECLARED);
 
     private ConfigKeys() {}

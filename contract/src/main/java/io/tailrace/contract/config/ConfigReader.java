@@ -70,6 +70,7 @@ public final class ConfigReader {
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
         Value<HttpConfig> http = readHttp(root.section("http"));
+        Value<ConsoleConfig> console = readConsole(root.section("console"));
         return root.build(() -> new TailraceConfig(
                 namespace.get(),
                 sources.get(),
@@ -82,7 +83,8 @@ public final class ConfigReader {
                 subscriptions.stream().map(Value::get).toList(),
                 redact.get(),
                 retention.get(),
-                http.get()));
+                http.get(),
+                console.get()));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {
@@ -216,6 +218,25 @@ public final class ConfigReader {
                 section.get(ConfigKeys.HTTP_ENABLED),
                 section.get(ConfigKeys.HTTP_HOST),
                 section.get(ConfigKeys.HTTP_PORT)));
+    }
+
+    private static Value<ConsoleConfig> readConsole(ConfigSection section) {
+        ConfigSection child = section.section("users");
+        Map<String, Secret> users = new HashMap<>();
+        child.strings().forEach((name, password) -> {
+            // Nested keys would become users, such as "operator.role" with the password "admin".
+            if (!child.has(name)) {
+                child.report("each user must be a single value, written name: password");
+            }
+            users.put(name, Secret.of(password));
+        });
+        return section.build(() -> new ConsoleConfig(
+                section.get(ConfigKeys.CONSOLE_ENABLED),
+                section.get(ConfigKeys.CONSOLE_HOST),
+                section.get(ConfigKeys.CONSOLE_PORT),
+                section.get(ConfigKeys.CONSOLE_READ_ONLY),
+                section.get(ConfigKeys.CONSOLE_SHOW_PAYLOADS),
+                users));
     }
 
     private static <T> Map<String, T> valuesOf(Map<String, Value<T>> values) {

@@ -244,7 +244,8 @@ final class ConfigSection {
                     throw new InvalidValueException("is set twice, in nested and in dotted form; remove one");
                 }
                 if (raw == null) {
-                    throw new InvalidValueException("has no value; write '' for an empty one");
+                    reportKey(name, "has no value; write '' for an empty one");
+                    return;
                 }
                 if (raw instanceof List) {
                     throw new InvalidValueException("must be a single value");
@@ -288,16 +289,16 @@ final class ConfigSection {
         for (Object key : node.keySet()) {
             String name = String.valueOf(key);
             if (!consumedKeys.contains(name)) {
-                // In {password:secret} the value is part of the key.
-                String displayed = name.replaceFirst("(?s)[:= ].*", "");
-                report.add(
-                        pathOf(name),
-                        pathOf(displayed),
-                        displayed.equals(name)
-                                ? unknownKeyMessage(name)
-                                : "must be written key: value, with a space after the colon");
+                reportKey(name, unknownKeyMessage(name));
             }
         }
+    }
+
+    /** Never prints the value in {@code {password:secret}}, which YAML reads as part of the key. */
+    private void reportKey(String name, String problem) {
+        String displayed = name.replaceFirst("(?s)[:= ].*", "");
+        String advice = displayed.equals(name) ? problem : "must be written key: value, with a space after the colon";
+        report.add(pathOf(name), pathOf(displayed), advice);
     }
 
     private String unknownKeyMessage(String name) {

@@ -30,7 +30,8 @@ public record TailraceConfig(
         List<SubscriptionConfig> subscriptions,
         RedactConfig redact,
         RetentionConfig retention,
-        HttpConfig http) {
+        HttpConfig http,
+        ConsoleConfig console) {
 
     public TailraceConfig {
         Objects.requireNonNull(namespace, "namespace");
@@ -45,6 +46,7 @@ public record TailraceConfig(
         Objects.requireNonNull(redact, "redact");
         Objects.requireNonNull(retention, "retention");
         Objects.requireNonNull(http, "http");
+        Objects.requireNonNull(console, "console");
         if (sources.isEmpty()) {
             throw new IllegalArgumentException("a configuration needs at least one source");
         }
@@ -55,6 +57,36 @@ public record TailraceConfig(
         SourceConflicts.find(sourcesByPath).forEach((path, problem) -> {
             throw new IllegalArgumentException(path + " " + problem);
         });
+    }
+
+    /** Creates a configuration with the default console settings. */
+    public TailraceConfig(
+            Namespace namespace,
+            List<SourceConfig> sources,
+            KafkaConfig kafka,
+            TopicsConfig topics,
+            OutboxConfig outbox,
+            EngineConfig engine,
+            RouterConfig router,
+            ExecutorConfig executor,
+            List<SubscriptionConfig> subscriptions,
+            RedactConfig redact,
+            RetentionConfig retention,
+            HttpConfig http) {
+        this(
+                namespace,
+                sources,
+                kafka,
+                topics,
+                outbox,
+                engine,
+                router,
+                executor,
+                subscriptions,
+                redact,
+                retention,
+                http,
+                ConsoleConfig.byDefault());
     }
 
     /** Creates a configuration with default retention, and without secrets or subscriptions. */
@@ -140,7 +172,8 @@ public record TailraceConfig(
                 subscriptions,
                 section instanceof RedactConfig other ? other : redact,
                 section instanceof RetentionConfig other ? other : retention,
-                http);
+                http,
+                console);
     }
 
     /** Returns a copy with the given subscriptions. */
@@ -157,7 +190,8 @@ public record TailraceConfig(
                 newSubscriptions,
                 redact,
                 retention,
-                http);
+                http,
+                console);
     }
 
     public List<String> subscriptionNames() {
@@ -189,7 +223,8 @@ public record TailraceConfig(
                 subscriptions,
                 redact,
                 retention,
-                http);
+                http,
+                console);
     }
 
     /** Returns one single-source configuration per source, in the order of {@link #sources}. */

@@ -1,0 +1,51 @@
+package io.tailrace.contract.config;
+
+import java.util.Map;
+
+/**
+ * Settings of the web console's own server.
+ *
+ * @param enabled whether {@code tailrace run} serves the console
+ * @param port listen port; 0 selects a free port
+ * @param users passwords by user name; required unless the host is a loopback address
+ */
+public record ConsoleConfig(
+        boolean enabled, String host, int port, boolean readOnly, boolean showPayloads, Map<String, Secret> users) {
+
+    static final String DEFAULT_HOST = "127.0.0.1";
+    static final int DEFAULT_PORT = 9480;
+
+    public ConsoleConfig {
+        ConfigKeys.CONSOLE_PORT.validate(port);
+        users = Map.copyOf(users);
+        users.forEach((name, password) -> {
+            // The text after a colon may be a password, so the name is not quoted.
+            if (name.isBlank() || name.contains(":")) {
+                throw new IllegalArgumentException(
+                        "a name in console.users is empty or contains a colon; write name: password, with a space");
+            }
+            if (password.reveal().isBlank()) {
+                throw new IllegalArgumentException("a password in console.users is empty; set it or remove the user");
+            }
+        });
+        if (!isLoopback(host) && users.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "a host other than a loopback address needs a login; add console.users, or set console.host to 127.0.0.1");
+        }
+    }
+
+    /** Returns the settings of a file without a {@code console} section. */
+    public static ConsoleConfig byDefault() {
+        return new ConsoleConfig(false, DEFAULT_HOST, DEFAULT_PORT, true, false, Map.of());
+    }
+
+    /** Returns whether only this machine can connect. */
+    public boolean isLocal() {
+        return isLoopback(host);
+    }
+
+    /** Resolves no names, so that a file is valid on every machine or on none. */
+    private static boolean isLoopback(String host) {
+        return host.matches("(?i)localhost|127(\\.(25[0-5]|2[0-4]\\d|1?\\d?\\d)){3}|::1|\\[::1]");
+    }
+}
