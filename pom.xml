@@ -27,6 +27,7 @@
     <module>jackson3</module>
     <module>testing</module>
     <module>operations</module>
+    <module>console</module>
     <module>runtime</module>
     <module>spring/boot</module>
     <module>spring/modulith</module>
@@ -163,6 +164,11 @@
       <dependency>
         <groupId>io.tailrace</groupId>
         <artifactId>operations</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tailrace</groupId>
+        <artifactId>tailrace-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

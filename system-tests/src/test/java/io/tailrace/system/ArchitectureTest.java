@@ -66,6 +66,7 @@ class ArchitectureTest {
             Map.entry("jackson3", Set.of("executor")),
             Map.entry("testing", Set.of("contract", "client", "executor")),
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
+            Map.entry("console", Set.of("contract", "operations")),
             Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
             Map.entry("spring", Set.of("contract", "client", "postgres", "executor", "jackson3", "testing", "runtime")),
             Map.entry("modulith", Set.of("contract", "client", "spring")),

@@ -1,0 +1,164 @@
+package io.tailrace.console;
+
+import static j2html.TagCreator.text;
+
+import io.tailrace.console.data.Backend;
+import io.tailrace.console.web.Layout;
+import io.tailrace.console.web.Page;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Response;
+import io.tailrace.console.web.Routes;
+import io.tailrace.console.web.Ui;
+import io.tailrace.console.web.Visit;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.OperationFailedException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.apache.kafka.common.KafkaException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The web console as a function from request to response. The caller authenticates the user. Thread-safe. */
+public final class Console implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Console.class);
+
+    private static final int MAX_NOTICES = 1_000;
+
+    private static final Map<String, Response> FILES = Map.of(
+            "console.css", file("console.css", "text/css"),
+            "console.js", file("console.js", "text/javascript"),
+            "icon.svg", file("icon.svg", "image/svg+xml"));
+
+    private final Map<String, Function<Visit, Page>> pages = new HashMap<>();
+    private final Map<String, Function<Request, Routes.ActionResult>> actions = new HashMap<>();
+
+    /** The result of each browser's last action, by token, until it is shown. */
+    private final Map<String, String> notices = new ConcurrentHashMap<>();
+
+    private final ConsoleOptions options;
+    private final Backend backend;
+    private final Layout layout;
+
+    public Console(TailraceConfig config, ConsoleOptions options, Clock clock) {
+        this.options = options;
+        this.backend = new Backend(config, options.showPayloads(), clock);
+        this.layout = new Layout(config.namespace().toString());
+        register(new Routes() {
+            @Override
+            public void page(String path, Function<Visit, Page> page) {
+                pages.put(path, page);
+            }
+
+            @Override
+            public void action(String path, Function<Request, ActionResult> action) {
+                actions.put(path, action);
+            }
+        });
+    }
+
+    private void register(Routes routes) {}
+
+    public Response handle(Request request) {
+        Response file = FILES.get(request.path());
+        if (file != null) {
+            return file;
+        }
+        CsrfToken token = CsrfToken.of(request);
+        Response response;
+        try {
+            response = switch (request.method()) {
+                case "GET", "HEAD" -> show(request, token);
+                case "POST" -> act(request, token);
+                default -> Response.text(405, "Use GET or POST.").with("Allow", "GET, HEAD, POST");
+            };
+        } catch (IllegalArgumentException e) {
+            response = error(request, 400, "Invalid request", String.valueOf(e.getMessage()));
+        } catch (OperationFailedException | KafkaException e) {
+            response = error(request, 503, "The operation failed", String.valueOf(e.getMessage()));
+        } catch (RuntimeException bug) {
+            LOG.error("The console failed to answer {}", request, bug);
+            response = error(
+                    request, 500, "Internal error", "This is a bug in Tailrace. The console's log has the details.");
+        }
+        return token.isNew() ? response.with("Set-Cookie", token.cookie()) : response;
+    }
+
+    @Override
+    public void close() {
+        backend.close();
+    }
+
+    private Response show(Request request, CsrfToken token) {
+        Function<Visit, Page> page = pages.get(request.path());
+        if (page == null) {
+            return error(request, 404, "Not found", "There is no such page. Choose one from the menu.");
+        }
+        Map<String, String> tokens = new HashMap<>(request.formFields());
+        tokens.put(CsrfToken.NAME, token.value());
+        Visit visit = new Visit(request, options.readOnly(), tokens);
+        // Another tab's refresh must not take the notice.
+        Optional<String> notice = request.header("x-refresh").isPresent()
+                ? Optional.empty()
+                : Optional.ofNullable(notices.remove(token.value()));
+        return Response.of(200, "text/html", layout.render(visit, page.apply(visit), notice));
+    }
+
+    private Response act(Request request, CsrfToken token) {
+        if (options.readOnly()) {
+            return error(
+                    request,
+                    403,
+                    "Nothing was changed",
+                    "This console is read-only. Set console.read-only to false to allow actions.");
+        }
+        if (!token.permits(request)) {
+            return error(
+                    request,
+                    403,
+                    "Nothing was changed",
+                    "The form has expired or came from another site. Allow cookies, reload the page and try again.");
+        }
+        Function<Request, Routes.ActionResult> action = actions.get(request.path());
+        if (action == null) {
+            return error(request, 404, "Not found", "There is no such action.");
+        }
+        try {
+            Routes.ActionResult result = action.apply(request);
+            if (notices.size() >= MAX_NOTICES) {
+                notices.clear();
+            }
+            notices.put(token.value(), result.notice());
+            return Response.redirect(result.address());
+        } finally {
+            backend.invalidate();
+        }
+    }
+
+    private Response error(Request request, int status, String title, String message) {
+        Page page = Page.still(title, List.of(), Ui.notice(Ui.Tone.BAD, text(message)));
+        return Response.of(
+                status,
+                "text/html",
+                layout.render(new Visit(request, options.readOnly(), Map.of()), page, Optional.empty()));
+    }
+
+    private static Response file(String name, String contentType) {
+        try (InputStream in = Objects.requireNonNull(Console.class.getResourceAsStream(name), name)) {
+            return Response.of(200, contentType, new String(in.readAllBytes(), StandardCharsets.UTF_8))
+                    .with("Cache-Control", "private, max-age=300");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

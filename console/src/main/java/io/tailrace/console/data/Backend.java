@@ -1,0 +1,129 @@
+package io.tailrace.console.data;
+
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * What all pages of a console share: the configuration, the dead letter index and the snapshots. One thread reads each
+ * database, so viewers never use more than one of its connections. Thread-safe.
+ */
+public final class Backend implements AutoCloseable {
+
+    private static final int MAX_SNAPSHOTS = 128;
+    private static final int KAFKA_THREADS = 4;
+    private static final int MAX_QUEUED_READS = 32;
+
+    private final TailraceConfig config;
+    private final boolean showPayloads;
+    private final Clock clock;
+    private final DeadLetterAdmin deadLetters;
+    private final ExecutorService kafka = workers(KAFKA_THREADS);
+    private final Map<String, ExecutorService> databases = new HashMap<>();
+    private final Map<List<?>, Snapshot<?>> snapshots = new LinkedHashMap<>(16, 0.75f, true);
+    private final List<Runnable> closeActions = new ArrayList<>();
+
+    public Backend(TailraceConfig config, boolean showPayloads, Clock clock) {
+        this.config = config;
+        this.showPayloads = showPayloads;
+        this.clock = clock;
+        this.deadLetters = new DeadLetterAdmin(config);
+    }
+
+    public TailraceConfig config() {
+        return config;
+    }
+
+    public boolean showPayloads() {
+        return showPayloads;
+    }
+
+    public Clock clock() {
+        return clock;
+    }
+
+    public DeadLetterAdmin deadLetters() {
+        return deadLetters;
+    }
+
+    /** All dead letters of a configured channel in replay order, without payloads. */
+    public Snapshot<List<DeadLetter>> letters(String channel) {
+        if (!config.channels().contains(channel)) {
+            throw new IllegalArgumentException(
+                    "There is no channel '" + channel + "'. Choose one of " + config.channels() + ".");
+        }
+        return fromKafka(
+                List.of("letters", channel), () -> deadLetters.listWithoutPayloads(channel, DeadLetterFilter.ALL));
+    }
+
+    /** @param key names the read and all its arguments; equal keys share a snapshot */
+    public synchronized <T> Snapshot<T> fromDatabase(SourceConfig source, List<?> key, Supplier<T> read) {
+        ExecutorService worker = databases.computeIfAbsent(source.name(), any -> workers(1));
+        return snapshot(List.of(source.name(), key), read, Snapshot.Pace.DATABASE, worker);
+    }
+
+    /** @param key names the read and all its arguments; equal keys share a snapshot */
+    public <T> Snapshot<T> fromKafka(List<?> key, Supplier<T> read) {
+        return fromKafka(key, Snapshot.Pace.KAFKA, read);
+    }
+
+    public <T> Snapshot<T> fromKafka(List<?> key, Snapshot.Pace pace, Supplier<T> read) {
+        return snapshot(key, read, pace, kafka);
+    }
+
+    /** Makes pages read again, so that they show the effect of an action. */
+    public synchronized void invalidate() {
+        snapshots.values().forEach(Snapshot::invalidate);
+    }
+
+    public synchronized void onClose(Runnable action) {
+        closeActions.add(action);
+    }
+
+    @Override
+    public void close() {
+        List<Runnable> actions;
+        synchronized (this) {
+            actions = List.copyOf(closeActions);
+            kafka.shutdownNow();
+            databases.values().forEach(ExecutorService::shutdownNow);
+        }
+        actions.forEach(Runnable::run);
+    }
+
+    @SuppressWarnings("unchecked") // A key names its read, and so its type.
+    private synchronized <T> Snapshot<T> snapshot(List<?> key, Supplier<T> read, Snapshot.Pace pace, Executor worker) {
+        Snapshot<?> found = snapshots.computeIfAbsent(key, any -> new Snapshot<>(read, pace, worker, clock));
+        if (snapshots.size() > MAX_SNAPSHOTS) {
+            snapshots.remove(snapshots.keySet().iterator().next());
+        }
+        return (Snapshot<T>) found;
+    }
+
+    private static ExecutorService workers(int count) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                count,
+                count,
+                1,
+                TimeUnit.MINUTES,
+                new ArrayBlockingQueue<>(MAX_QUEUED_READS),
+                task -> Daemons.thread("tailrace-console-read", task));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+}

@@ -1,0 +1,123 @@
+package io.tailrace.console.data;
+
+import io.tailrace.operations.OperationFailedException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.kafka.common.KafkaException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The last result of a read, shared by all viewers. It is read again in the background, and only when a page asks for
+ * it. A slow read is repeated less often. Thread-safe.
+ */
+public final class Snapshot<T> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Snapshot.class);
+
+    /**
+     * @param value kept when a later read fails
+     * @param error why the last read failed
+     * @param isLoading whether the first result, or the first after an action, is still to come
+     */
+    public record State<T>(Optional<T> value, Optional<Instant> readAt, Optional<String> error, boolean isLoading) {}
+
+    /** A result stays current for {@code factor} times the duration of its read, within the bounds. */
+    public record Pace(Duration min, int factor, Duration max) {
+
+        /** Keeps one connection busy for at most 1 % of the time. */
+        public static final Pace DATABASE = new Pace(Duration.ofSeconds(5), 100, Duration.ofMinutes(5));
+
+        public static final Pace KAFKA = new Pace(Duration.ofSeconds(5), 50, Duration.ofSeconds(30));
+
+        private Duration after(Duration read) {
+            return Collections.min(List.of(max, Collections.max(List.of(min, read.multipliedBy(factor)))));
+        }
+    }
+
+    private static final Duration MAX_ERROR_DELAY = Duration.ofSeconds(20);
+
+    private final Supplier<T> read;
+    private final Pace pace;
+    private final Executor worker;
+    private final Clock clock;
+
+    private State<T> state = new State<>(Optional.empty(), Optional.empty(), Optional.empty(), true);
+    private Instant expiresAt = Instant.MIN;
+    private boolean isReading;
+    private long invalidations;
+
+    Snapshot(Supplier<T> read, Pace pace, Executor worker, Clock clock) {
+        this.read = read;
+        this.pace = pace;
+        this.worker = worker;
+        this.clock = clock;
+    }
+
+    /** Starts a read if the result has expired, and waits for it until the {@link System#nanoTime} deadline. */
+    public synchronized State<T> get(long deadlineNanos) {
+        if (!isReading && (state.isLoading() || !clock.instant().isBefore(expiresAt))) {
+            long seen = invalidations;
+            try {
+                worker.execute(() -> refresh(seen));
+                isReading = true;
+            } catch (RejectedExecutionException busy) {
+                return state;
+            }
+        }
+        try {
+            while (isReading && deadlineNanos - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return state;
+    }
+
+    /** Makes the next page read again, even if a read is under way. */
+    public synchronized void invalidate() {
+        invalidations++;
+        state = new State<>(state.value(), state.readAt(), state.error(), true);
+    }
+
+    private void refresh(long seen) {
+        Instant start = clock.instant();
+        Optional<T> value = Optional.empty();
+        String error = "the read failed; see the console's log";
+        try {
+            value = Optional.of(read.get());
+        } catch (OperationFailedException | KafkaException | IllegalArgumentException e) {
+            error = Objects.requireNonNullElse(e.getMessage(), e.toString());
+        } catch (RuntimeException bug) {
+            LOG.error("The console failed to read data", bug);
+        } finally {
+            finish(seen, start, value, error);
+        }
+    }
+
+    private synchronized void finish(long seen, Instant start, Optional<T> value, String error) {
+        Instant now = clock.instant();
+        Duration delay = pace.after(Duration.between(start, now));
+        boolean isOutdated = seen != invalidations;
+        if (value.isPresent()) {
+            // The first read also loads classes and fills indexes, so its duration says little.
+            expiresAt = now.plus(state.value().isEmpty() ? pace.min() : delay);
+            state = new State<>(value, Optional.of(start), Optional.empty(), isOutdated);
+        } else {
+            expiresAt = now.plus(Collections.min(List.of(delay, MAX_ERROR_DELAY)));
+            state = new State<>(state.value(), state.readAt(), Optional.of(error), isOutdated);
+        }
+        isReading = false;
+        notifyAll();
+    }
+}

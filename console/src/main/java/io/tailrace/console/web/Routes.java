@@ -1,0 +1,18 @@
+package io.tailrace.console.web;
+
+import java.util.function.Function;
+
+/** Registers pages and actions by path. */
+public interface Routes {
+
+    void page(String path, Function<Visit, Page> page);
+
+    /** Actions run only for a POST with a valid token, and never in a read-only console. */
+    void action(String path, Function<Request, ActionResult> action);
+
+    /**
+     * @param address the page to show next, from {@link Ui#address}
+     * @param notice what happened; shown once on that page
+     */
+    record ActionResult(String address, String notice) {}
+}

@@ -1,0 +1,162 @@
+package io.tailrace.console.web;
+
+import static j2html.TagCreator.a;
+import static j2html.TagCreator.button;
+import static j2html.TagCreator.code;
+import static j2html.TagCreator.dd;
+import static j2html.TagCreator.div;
+import static j2html.TagCreator.dt;
+import static j2html.TagCreator.each;
+import static j2html.TagCreator.form;
+import static j2html.TagCreator.input;
+import static j2html.TagCreator.p;
+import static j2html.TagCreator.span;
+import static j2html.TagCreator.tbody;
+import static j2html.TagCreator.td;
+import static j2html.TagCreator.th;
+import static j2html.TagCreator.thead;
+import static j2html.TagCreator.tr;
+
+import j2html.TagCreator;
+import j2html.tags.DomContent;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** The elements that pages share. All text is escaped. */
+public final class Ui {
+
+    /** Counts above this are shown as a lower bound. */
+    public static final int MAX_COUNT = 10_000;
+
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss 'UTC'", Locale.ROOT)
+            .withZone(ZoneOffset.UTC);
+    private static final Pattern SHELL_WORD = Pattern.compile("[\\w./:@,+-][\\w./:=@,+-]*");
+
+    /** The colour of a state. The text always says the same. */
+    public enum Tone {
+        GOOD,
+        WARN,
+        BAD,
+        MUTED;
+
+        public String cssClass() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private Ui() {}
+
+    /** A relative address. Empty parameters are omitted. */
+    public static String address(String path, Map<String, String> parameters) {
+        String query = new TreeMap<>(parameters)
+                .entrySet().stream()
+                        .filter(each -> !each.getValue().isEmpty())
+                        .map(each -> URLEncoder.encode(each.getKey(), StandardCharsets.UTF_8) + "="
+                                + URLEncoder.encode(each.getValue(), StandardCharsets.UTF_8))
+                        .collect(Collectors.joining("&"));
+        return "./" + path + (query.isEmpty() ? "" : "?" + query);
+    }
+
+    public static DomContent link(String label, String path, Map<String, String> parameters) {
+        return a(label).withHref(address(path, parameters));
+    }
+
+    public static DomContent rowLink(String id) {
+        return a(code(id)).withHref(address("row", Map.of("id", id)));
+    }
+
+    public static DomContent badge(Tone tone, String label) {
+        return span(label).withClasses("badge", tone.cssClass());
+    }
+
+    public static DomContent notice(Tone tone, DomContent... content) {
+        return div(content).withClasses("notice", tone.cssClass());
+    }
+
+    /** A table that becomes a list of cards on a narrow screen. */
+    public static <T> DomContent table(
+            List<String> columns, Collection<T> rows, Function<T, List<DomContent>> cells, String whenEmpty) {
+        if (rows.isEmpty()) {
+            return p(whenEmpty).withClass("muted");
+        }
+        return TagCreator.table(
+                thead(tr().with(columns.stream().map(column -> th(column).attr("scope", "col")))),
+                tbody().with(rows.stream()
+                        .map(cells)
+                        .map(row -> tr().with(IntStream.range(0, row.size())
+                                .mapToObj(i -> td(div(row.get(i))).attr("data-label", columns.get(i)))))));
+    }
+
+    /** A term and its value, for use in a {@code dl}. */
+    public static DomContent fact(String name, DomContent value) {
+        return div(dt(name), dd(value));
+    }
+
+    /** A form that puts its fields into the page's address. */
+    public static DomContent filters(String path, DomContent... fields) {
+        return form(each(fields), button("Filter")).withAction("./" + path).withClass("filters");
+    }
+
+    /** A text field with the request's value. */
+    public static DomContent field(Request request, String label, String name) {
+        return TagCreator.label(
+                span(label),
+                input().withName(name)
+                        .withValue(request.parameter(name).orElse(""))
+                        .attr("autocapitalize", "off"));
+    }
+
+    public static DomContent hidden(Map<String, String> fields) {
+        return each(new TreeMap<>(fields)
+                .entrySet().stream()
+                        .map(each -> input().withType("hidden")
+                                .withName(each.getKey())
+                                .withValue(each.getValue())));
+    }
+
+    public static String number(long value) {
+        return String.format(Locale.ROOT, "%,d", value);
+    }
+
+    public static String count(long value) {
+        return value > MAX_COUNT ? number(MAX_COUNT) + "+" : number(value);
+    }
+
+    public static DomContent time(Instant instant) {
+        return TagCreator.time(TIME.format(instant)).attr("datetime", instant);
+    }
+
+    /** Rounds down to one unit. A negative duration, which differing clocks cause, is shown as zero. */
+    public static String duration(Duration duration) {
+        long seconds = Math.max(0, duration.toSeconds());
+        if (seconds < 120) {
+            return seconds + " s";
+        }
+        if (duration.toHours() < 2) {
+            return duration.toMinutes() + " min";
+        }
+        return duration.toDays() < 2 ? duration.toHours() + " h" : number(duration.toDays()) + " days";
+    }
+
+    /** Quotes the arguments for a POSIX shell, so that pasting the line runs nothing from a row. */
+    public static String commandLine(List<String> arguments) {
+        return arguments.stream()
+                .map(word -> word.replaceAll("\\p{Cc}", "\uFFFD"))
+                .map(word ->
+                        SHELL_WORD.matcher(word).matches() ? word : "'" + word.replaceAll("['\\\\]", "'\\\\$0'") + "'")
+                .collect(Collectors.joining(" ", "tailrace ", ""));
+    }
+}

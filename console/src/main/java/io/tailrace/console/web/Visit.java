@@ -1,0 +1,82 @@
+package io.tailrace.console.web;
+
+import static j2html.TagCreator.button;
+import static j2html.TagCreator.each;
+import static j2html.TagCreator.form;
+import static j2html.TagCreator.p;
+import static j2html.TagCreator.text;
+
+import io.tailrace.console.data.Snapshot;
+import j2html.tags.DomContent;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The rendering of one page for one request. It collects the age and the errors of the data used. Not thread-safe. */
+public final class Visit {
+
+    /** How long a page waits for all its data together. It then shows what it has. */
+    private static final Duration MAX_WAIT = Duration.ofMillis(150);
+
+    private final long deadlineNanos = System.nanoTime() + MAX_WAIT.toNanos();
+    private final Request request;
+    private final boolean readOnly;
+    private final Map<String, String> tokens;
+    private final List<Snapshot.State<?>> states = new ArrayList<>();
+
+    /** @param tokens hidden fields for each action form */
+    public Visit(Request request, boolean readOnly, Map<String, String> tokens) {
+        this.request = request;
+        this.readOnly = readOnly;
+        this.tokens = tokens;
+    }
+
+    public Request request() {
+        return request;
+    }
+
+    public boolean readOnly() {
+        return readOnly;
+    }
+
+    /** Returns the last value; empty while there is none. The layout shows its age and any error. */
+    public <T> Optional<T> read(Snapshot<T> snapshot) {
+        Snapshot.State<T> state = snapshot.get(deadlineNanos);
+        states.add(state);
+        return state.value();
+    }
+
+    /** Renders the last value, or a placeholder. */
+    public <T> DomContent show(Snapshot<T> snapshot, Function<T, DomContent> render) {
+        return read(snapshot).map(render).orElseGet(() -> p("Not known yet.").withClass("muted"));
+    }
+
+    /** A form that posts to an action; nothing in a read-only console. */
+    public DomContent action(String path, String label, Map<String, String> fields, DomContent... inputs) {
+        return readOnly
+                ? text("")
+                : form(Ui.hidden(tokens), Ui.hidden(fields), each(inputs), button(label))
+                        .withMethod("post")
+                        .withAction(path);
+    }
+
+    boolean isLoading() {
+        return states.stream().anyMatch(Snapshot.State::isLoading);
+    }
+
+    Optional<Instant> oldestRead() {
+        return states.stream().flatMap(state -> state.readAt().stream()).min(Comparator.naturalOrder());
+    }
+
+    List<String> errors() {
+        return states.stream()
+                .flatMap(state -> state.error().stream())
+                .distinct()
+                .toList();
+    }
+}
