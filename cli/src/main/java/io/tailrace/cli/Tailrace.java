@@ -13,6 +13,7 @@ import io.tailrace.cli.verbs.ConfigVerbs;
 import io.tailrace.cli.verbs.DbVerbs;
 import io.tailrace.cli.verbs.DlqVerbs;
 import io.tailrace.cli.verbs.EngineVerbs;
+import io.tailrace.cli.verbs.LogVerb;
 import io.tailrace.cli.verbs.ProveVerbs;
 import io.tailrace.cli.verbs.RoutesVerbs;
 import io.tailrace.cli.verbs.RunVerb;
@@ -72,6 +73,7 @@ final class Tailrace extends Verb {
             CommandsVerbs.class,
             SubscriptionsVerbs.class,
             StatusVerb.class,
+            LogVerb.class,
             ConfigVerbs.class,
             HelpCommand.class);
 

@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
@@ -46,7 +47,7 @@ public final class OperatorLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(OperatorLog.class);
     private static final String PREFIX = "log/";
-    private static final int MAX_FIELD_LENGTH = 500;
+    private static final int MAX_FIELD_LENGTH = 2000;
     private static final int CONNECT_TIMEOUT_MS = 1000;
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -59,7 +60,16 @@ public final class OperatorLog {
     private final Deque<Entry> entries = new ArrayDeque<>();
 
     /** An action, with the time when it ended. */
-    public record Entry(Instant at, String who, String action, String target, String result, String why) {}
+    public record Entry(Instant at, String who, String action, String target, String result, String why) {
+
+        /** Whether the entry is in the window and has the text in some field, in any case. */
+        public boolean matches(TimeWindow window, String text) {
+            return window.contains(at)
+                    && String.join("\n", who, action, target, result, why)
+                            .toLowerCase(Locale.ROOT)
+                            .contains(text.toLowerCase(Locale.ROOT));
+        }
+    }
 
     public OperatorLog(TailraceConfig config) {
         this.config = config;

@@ -22,6 +22,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -185,18 +186,26 @@ public final class CommandsVerbs extends Verb.Group {
         @Option(names = "--dry-run", description = "Roll the change back, and print would-be-ok or the obstacle.")
         private boolean dryRun;
 
+        @Mixin
+        final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
         abstract ActionResult apply(CommandAdmin commands, UUID id);
 
         @Override
         public Integer call() {
-            SourceConfig source = source();
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            SourceConfig source = loadedConfig.source();
             CommandAdmin commands = dryRun ? CommandAdmin.dryRun(source) : new CommandAdmin(source);
             List<OutputRow> rows = new ArrayList<>();
             int exitCode = ExitCodes.OK;
-            for (UUID id : ids) {
-                ActionResult result = apply(commands, id);
-                rows.add(new OutputRow().with("id", id.toString()).with("outcome", outcome(result)));
-                exitCode = result == ActionResult.OK ? exitCode : ExitCodes.FAILED;
+            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+                for (UUID id : ids) {
+                    ActionResult result = apply(commands, id);
+                    rows.add(new OutputRow().with("id", id.toString()).with("outcome", outcome(result)));
+                    exitCode = result == ActionResult.OK ? exitCode : ExitCodes.FAILED;
+                    log.add(result.text());
+                }
+                log.complete();
             }
             output.printList(rows, "");
             return exitCode;
@@ -291,17 +300,24 @@ public final class CommandsVerbs extends Verb.Group {
         @Option(names = "--dry-run", description = "Count the commands without deleting them.")
         private boolean dryRun;
 
+        @Mixin
+        final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
         @Override
         public Integer call() {
             if (age.compareTo(CommandPurge.MIN_AGE) < 0) {
                 throw new UsageError("--older-than must be 1h or more");
             }
-            long rows = new CommandPurge(config.readAndProbe(ServerProbe.POSTGRES))
-                    .purge(Optional.ofNullable(name), age, dryRun)
-                    .orElseThrow(
-                            () -> new VerbFailedException(
-                                    "the engine has not confirmed that it captured the latest rows, so nothing was deleted; see tailrace status"));
-            output.printRow(new OutputRow().with(dryRun ? "wouldDelete" : "deleted", rows));
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+                long rows = new CommandPurge(loadedConfig)
+                        .purge(Optional.ofNullable(name), age, dryRun)
+                        .orElseThrow(
+                                () -> new VerbFailedException(
+                                        "the engine has not confirmed that it captured the latest rows, so nothing was deleted; see tailrace status"));
+                output.printRow(new OutputRow().with(dryRun ? "wouldDelete" : "deleted", rows));
+                log.complete(rows + " deleted");
+            }
             return ExitCodes.OK;
         }
 

@@ -93,6 +93,11 @@ final class DeadLetterFilterOptions {
     }
 
     DeadLetterFilter selection() {
+        return selection(List.of());
+    }
+
+    /** @param moreIds selected in addition to those of {@code --id} */
+    DeadLetterFilter selection(List<String> moreIds) {
         if (limit < 1) {
             throw new UsageError("--limit must be 1 or more");
         }
@@ -110,6 +115,7 @@ final class DeadLetterFilterOptions {
             // An empty id set means no filter, and would select every dead letter.
             throw new UsageError("--id is empty; give an id that 'tailrace dlq list' prints");
         }
+        rows.addAll(moreIds);
         if (error != null && !ErrorPattern.isId(error)) {
             throw new UsageError(
                     "--error takes an error id that 'tailrace dlq groups' prints; --text searches messages");

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
         name = "groups",
         description = {
             "Count dead letters by cause.",
-            "A group shares a name, reason and error class. The id and error are those of its latest dead letter."
+            "A group shares a name, reason and error, apart from ids and numbers. The id and error are those of its latest dead letter."
         },
         footer = "  tailrace dlq groups --since 2h")
 final class DlqGroupsVerb extends Verb.WithOutput {
@@ -41,6 +41,7 @@ final class DlqGroupsVerb extends Verb.WithOutput {
                         .with("name", group.latest().name())
                         .with("reason", group.latest().reason())
                         .with("errorClass", group.latest().errorClass())
+                        .with("errorId", group.latest().errorId())
                         .with("id", group.latest().rowId())
                         .with("error", group.latest().errorMessage()))
                 .toList();

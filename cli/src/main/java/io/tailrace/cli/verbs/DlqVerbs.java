@@ -6,7 +6,6 @@ import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay;
@@ -89,7 +88,10 @@ public final class DlqVerbs extends Verb.Group {
             Replay.OperatorRequest request =
                     new Replay.OperatorRequest(UUID.randomUUID().toString(), operator.by, dryRun, strict);
             return applyToChannels(
-                    channels, "no dead letters to replay", channel -> deadLetters.replay(channel, selected, request));
+                    loadedConfig,
+                    channels,
+                    "no dead letters to replay",
+                    channel -> deadLetters.replay(channel, selected, request));
         }
     }
 
@@ -112,7 +114,7 @@ public final class DlqVerbs extends Verb.Group {
                 "The \"halts\" column of `tailrace dlq list` shows how many rows wait behind a dead letter.",
                 "--since and --until refer to the last failure. --by and --why are recorded in the operations topic."
             })
-    static final class SkipVerb extends SelectByIdOrTimeVerb {
+    static final class SkipVerb extends SelectingVerb {
 
         @Override
         public Integer call() {
@@ -135,7 +137,7 @@ public final class DlqVerbs extends Verb.Group {
                 "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --dry-run",
                 "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --why 'inserted again'"
             })
-    static final class DiscardVerb extends SelectByIdOrTimeVerb {
+    static final class DiscardVerb extends SelectingVerb {
 
         @Override
         public Integer call() {
@@ -146,25 +148,26 @@ public final class DlqVerbs extends Verb.Group {
         }
     }
 
-    /** Base class of verbs that select dead letters by id or by failure time. */
-    abstract static class SelectByIdOrTimeVerb extends DeadLetterChangeVerb {
+    /** Base class of verbs that select dead letters by id or by filter. */
+    abstract static class SelectingVerb extends DeadLetterChangeVerb {
 
         @Parameters(
                 paramLabel = "<row id>",
                 arity = "0..*",
-                description = "Row ids; letter ids where several rows share an id. Optional with --since or --until.")
+                description = "Row ids; letter ids where several rows share an id. Optional with a filter.")
         private List<String> rowIds = List.of();
 
         @Mixin
-        private final TimeWindowOptions windowOptions = new TimeWindowOptions();
+        private final DeadLetterFilterOptions selection = new DeadLetterFilterOptions();
 
         @Mixin
         private final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
 
         /** Refuses a command line that selects nothing, before any server is contacted. */
         void requireSelection() {
-            if (windowOptions.window().equals(TimeWindow.UNBOUNDED) && rowIds.isEmpty()) {
-                throw new UsageError("select dead letters with '<row id>', --since or --until");
+            if (!selection.selection(rowIds).hasCriteria()) {
+                throw new UsageError(
+                        "select dead letters with '<row id>', --reason, --name, --key, --error, --text, --since or --until");
             }
         }
 
@@ -180,12 +183,11 @@ public final class DlqVerbs extends Verb.Group {
          * @return the exit code
          */
         int applyToSelected(TailraceConfig loadedConfig, String emptyMessage, ChannelAction action) {
-            DeadLetterFilter selected = DeadLetterFilter.ofRows(new LinkedHashSet<>(rowIds))
-                    .withSources(config.sourceFilter(loadedConfig))
-                    .failedIn(windowOptions.window());
+            DeadLetterFilter selected = selection.selection(rowIds).withSources(config.sourceFilter(loadedConfig));
             Replay.OperatorRequest request = operator.toRequest(dryRun);
             Set<String> missing = new LinkedHashSet<>(rowIds);
-            int exitCode = applyToChannels(loadedConfig.channels(), emptyMessage, channel -> {
+            missing.addAll(selected.rowIds());
+            int exitCode = applyToChannels(loadedConfig, selection.channels(loadedConfig), emptyMessage, channel -> {
                 Replay.ActionReport report = action.apply(channel, selected, request);
                 report.rows().forEach(row -> {
                     missing.remove(row.letter().rowId());
@@ -212,15 +214,22 @@ public final class DlqVerbs extends Verb.Group {
 
         /** Runs the action on each channel. If it throws, the outcomes of earlier channels are still listed. */
         final int applyToChannels(
-                List<String> channels, String emptyMessage, Function<String, Replay.ActionReport> action) {
+                TailraceConfig loadedConfig,
+                List<String> channels,
+                String emptyMessage,
+                Function<String, Replay.ActionReport> action) {
             List<Replay.LetterResult> rows = new ArrayList<>();
             int exitCode = ExitCodes.OK;
-            try {
+            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
                 for (String channel : channels) {
                     Replay.ActionReport report = action.apply(channel);
                     rows.addAll(report.rows());
                     exitCode = Math.max(exitCode, printSummary(channel, report));
+                    if (!report.rows().isEmpty() || !report.isDone()) {
+                        log.add(channel + ": " + report.summary());
+                    }
                 }
+                log.complete();
             } catch (RuntimeException e) {
                 if (!rows.isEmpty()) {
                     output.printList(rows, DeadLetterChangeVerb::row, "");

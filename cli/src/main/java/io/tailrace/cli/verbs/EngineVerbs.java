@@ -122,9 +122,13 @@ public final class EngineVerbs extends Verb.Group {
                     from,
                     operator.by,
                     note);
-            RecoveryReport report =
-                    new EngineOperations(loadedConfig).recover(request, Clock.systemUTC(), line -> err().println(line));
-            printReport(output, report);
+            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+                RecoveryReport report = new EngineOperations(loadedConfig)
+                        .recover(request, Clock.systemUTC(), line -> err().println(line));
+                log.complete("published %s events and %s commands"
+                        .formatted(report.publishedEvents(), report.publishedCommands()));
+                printReport(output, report);
+            }
             return ExitCodes.OK;
         }
     }

@@ -1,9 +1,7 @@
 package io.tailrace.cli.verbs;
 
 import io.tailrace.cli.config.ServerProbe;
-import io.tailrace.cli.config.SingleSourceOption;
 import io.tailrace.cli.output.ExitCodes;
-import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;
@@ -11,6 +9,8 @@ import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.operations.command.PauseAdmin;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,17 +43,14 @@ final class PauseVerbs {
                 "Executors apply the pause within a second. Running handlers finish."
             },
             footer = {"  tailrace commands pause billing.charge-card --why 'bank maintenance'"})
-    static final class PauseCommands extends Verb.OnOneSource {
+    static final class PauseCommands extends PauseChangeVerb {
 
         @Parameters(paramLabel = "<name>", arity = "1..*", description = "The exact command names.")
         private List<String> names;
 
-        @Mixin
-        private final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
-
         @Override
         public Integer call() {
-            return pause(new PauseAdmin(source()), names, operator, output);
+            return pause(loaded -> new PauseAdmin(loaded.source()), names);
         }
     }
 
@@ -64,14 +61,14 @@ final class PauseVerbs {
                 "Executors then dispatch the waiting commands."
             },
             footer = {"  tailrace commands resume billing.charge-card"})
-    static final class ResumeCommands extends Verb.OnOneSource {
+    static final class ResumeCommands extends PauseChangeVerb {
 
         @Parameters(paramLabel = "<name>", arity = "1..*", description = "The exact command names.")
         private List<String> names;
 
         @Override
         public Integer call() {
-            return resume(new PauseAdmin(source()), names, output);
+            return resume(loaded -> new PauseAdmin(loaded.source()), names);
         }
     }
 
@@ -107,17 +104,14 @@ final class PauseVerbs {
                 "  tailrace subscriptions pause billing --why 'bank maintenance'",
                 "  tailrace subscriptions pause billing sales.order-placed"
             })
-    static final class PauseEvents extends Verb.OnOneSource {
+    static final class PauseEvents extends PauseChangeVerb {
 
         @Mixin
         private final SubscriptionArguments subscription = new SubscriptionArguments();
 
-        @Mixin
-        private final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
-
         @Override
         public Integer call() {
-            return pause(subscription.pauses(config), subscription.events(), operator, output);
+            return pause(subscription::pauses, subscription.events());
         }
     }
 
@@ -131,14 +125,14 @@ final class PauseVerbs {
                 "  tailrace subscriptions resume billing",
                 "  tailrace subscriptions resume billing sales.order-placed"
             })
-    static final class ResumeEvents extends Verb.OnOneSource {
+    static final class ResumeEvents extends PauseChangeVerb {
 
         @Mixin
         private final SubscriptionArguments subscription = new SubscriptionArguments();
 
         @Override
         public Integer call() {
-            return resume(subscription.pauses(config), subscription.events(), output);
+            return resume(subscription::pauses, subscription.events());
         }
     }
 
@@ -156,8 +150,7 @@ final class PauseVerbs {
         private List<String> events = List.of();
 
         /** @throws UsageError if the subscription is not configured */
-        PauseAdmin pauses(SingleSourceOption config) {
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+        PauseAdmin pauses(TailraceConfig loadedConfig) {
             List<String> known = loadedConfig.subscriptionNames();
             if (!known.contains(name)) {
                 throw new UsageError("there is no subscription '%s' (%s)"
@@ -185,26 +178,44 @@ final class PauseVerbs {
                 .toList();
     }
 
-    private static int pause(
-            PauseAdmin pauses, List<String> names, OperatorOptions.WithReason operator, ResultPrinter output) {
-        List<OutputRow> rows = new ArrayList<>();
-        for (String name : names) {
-            boolean paused = pauses.pause(name, operator.by, operator.why);
-            rows.add(new OutputRow().with("name", name).with("outcome", paused ? "paused" : "already-paused"));
-        }
-        output.printList(rows, "");
-        return ExitCodes.OK;
-    }
+    /** Base class of the verbs that pause or resume names. */
+    abstract static class PauseChangeVerb extends Verb.OnOneSource {
 
-    private static int resume(PauseAdmin pauses, List<String> names, ResultPrinter output) {
-        List<OutputRow> rows = new ArrayList<>();
-        int exitCode = ExitCodes.OK;
-        for (String name : names) {
-            boolean resumed = pauses.resume(name);
-            rows.add(new OutputRow().with("name", name).with("outcome", resumed ? "resumed" : "not-held"));
-            exitCode = resumed ? exitCode : ExitCodes.FAILED;
+        private static final String NOT_PAUSED = "not-held";
+
+        @Mixin
+        final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
+        int pause(Function<TailraceConfig, PauseAdmin> admin, List<String> names) {
+            return change(
+                    admin,
+                    names,
+                    (pauses, name) -> pauses.pause(name, operator.by, operator.why) ? "paused" : "already-paused");
         }
-        output.printList(rows, "");
-        return exitCode;
+
+        int resume(Function<TailraceConfig, PauseAdmin> admin, List<String> names) {
+            return change(admin, names, (pauses, name) -> pauses.resume(name) ? "resumed" : NOT_PAUSED);
+        }
+
+        private int change(
+                Function<TailraceConfig, PauseAdmin> admin,
+                List<String> names,
+                BiFunction<PauseAdmin, String, String> action) {
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            PauseAdmin pauses = admin.apply(loadedConfig);
+            List<OutputRow> rows = new ArrayList<>();
+            int exitCode = ExitCodes.OK;
+            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+                for (String name : names) {
+                    String outcome = action.apply(pauses, name);
+                    rows.add(new OutputRow().with("name", name).with("outcome", outcome));
+                    exitCode = outcome.equals(NOT_PAUSED) ? ExitCodes.FAILED : exitCode;
+                    log.add(outcome);
+                }
+                log.complete();
+            }
+            output.printList(rows, "");
+            return exitCode;
+        }
     }
 }

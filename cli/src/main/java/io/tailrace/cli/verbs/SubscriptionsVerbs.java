@@ -60,9 +60,12 @@ public final class SubscriptionsVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            SubscriptionCleaner.RemainingState found = new SubscriptionCleaner(
-                            config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES), name)
-                    .forget(operator.toRequest(dryRun));
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            SubscriptionCleaner.RemainingState found;
+            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+                found = new SubscriptionCleaner(loadedConfig, name).forget(operator.toRequest(dryRun));
+                log.complete("forgotten");
+            }
             output.printRow(new OutputRow()
                     .with("subscription", name)
                     .with("deliveries", found.deliveries())
@@ -110,6 +113,9 @@ public final class SubscriptionsVerbs extends Verb.Group {
                 description = "Increase to include events that were already rerun (default: 1).")
         private int round = 1;
 
+        @Mixin
+        final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
         @Option(names = "--dry-run", description = "Count the events; nothing is written.")
         private boolean dryRun;
 
@@ -123,7 +129,11 @@ public final class SubscriptionsVerbs extends Verb.Group {
                 throw new UsageError("--round must be 1 or more");
             }
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
-            Map<Outcome, Long> counts = new SubscriptionRerun(loadedConfig, name).run(window, round, dryRun);
+            Map<Outcome, Long> counts;
+            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+                counts = new SubscriptionRerun(loadedConfig, name).run(window, round, dryRun);
+                log.complete(counts.getOrDefault(Outcome.RERUN, 0L) + " rerun");
+            }
             output.printRow(new ResultPrinter.OutputRow()
                     .with("subscription", name)
                     .with("since", window.since().toString())

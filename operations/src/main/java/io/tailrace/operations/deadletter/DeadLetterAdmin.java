@@ -9,7 +9,6 @@ import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +36,7 @@ public final class DeadLetterAdmin {
     private final TailraceConfig config;
     private final AtomicLong freeIndexBytes;
     private final Map<String, DeadLetterReader> readers = new ConcurrentHashMap<>();
+    private final Map<String, DeadLetterCatalog> catalogs = new ConcurrentHashMap<>();
 
     public DeadLetterAdmin(TailraceConfig config) {
         this(config, (long) (Runtime.getRuntime().maxMemory() * INDEX_HEAP_SHARE));
@@ -76,25 +76,43 @@ public final class DeadLetterAdmin {
         return reader(channel).listWithoutPayloads(filter);
     }
 
-    /** The dead letters that share a name, reason and error class, represented by the latest. */
-    public record Group(DeadLetter latest, int count) {
+    /**
+     * The dead letters that share a name, reason and {@link ErrorPattern}, represented by the latest.
+     *
+     * @param first the earliest {@link DeadLetter#lastFailure}
+     * @param last the latest one
+     */
+    public record Group(DeadLetter latest, int count, Instant first, Instant last) {
 
-        private Group plus(Group other) {
+        Group plus(Group other) {
+            Group later = last.isAfter(other.last) ? this : other;
             return new Group(
-                    latest.writtenAtMs() > other.latest.writtenAtMs() ? latest : other.latest, count + other.count);
+                    later.latest, count + other.count, first.isBefore(other.first) ? first : other.first, later.last);
         }
     }
 
     /** Groups the selected dead letters, largest group first. */
     public List<Group> groups(String channel, DeadLetterFilter filter) {
-        Map<List<String>, Group> groups = new LinkedHashMap<>();
-        for (DeadLetter letter : listWithoutPayloads(channel, filter)) {
-            groups.merge(
-                    List.of(letter.name(), letter.reason(), letter.errorClass()), new Group(letter, 1), Group::plus);
-        }
-        return groups.values().stream()
-                .sorted(Comparator.comparingInt(Group::count).reversed())
-                .toList();
+        return DeadLetterCatalog.EMPTY
+                .updatedTo(listWithoutPayloads(channel, filter))
+                .groups(DeadLetterFilter.ALL);
+    }
+
+    /**
+     * Returns all current dead letters for repeated searches, at about 0.4 kB each in addition to the index.
+     *
+     * @throws OperationFailedException if the index does not fit the heap
+     */
+    public DeadLetterCatalog catalog(String channel) {
+        DeadLetterCatalog previous = catalogs.getOrDefault(channel, DeadLetterCatalog.EMPTY);
+        catalogs.remove(channel);
+        DeadLetterCatalog current = previous.updatedTo(reader(channel)
+                .indexed()
+                .orElseThrow(() -> new OperationFailedException(
+                        "the dead letters of %s do not fit in memory: raise -Xmx, or use 'tailrace dlq' with a filter"
+                                .formatted(channel))));
+        catalogs.put(channel, current);
+        return current;
     }
 
     /** Returns the ids of all rows that have a dead letter. */
@@ -176,12 +194,12 @@ public final class DeadLetterAdmin {
      * dead inbox row is cancelled afterwards. A dead letter whose row is in no configured database is kept, with {@link
      * Outcome#NOT_FOUND}.
      *
-     * @param filter must contain ids; ids without a dead letter are omitted from the report
+     * @param filter must have criteria; ids without a dead letter are omitted from the report
      * @throws KafkaException if Kafka fails; batches already committed stay in effect
      * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport discard(String channel, DeadLetterFilter filter, OperatorRequest request) {
-        return new DeadLetterActions(config, reader(channel), request).discard(requireIds(filter, "discard"));
+        return new DeadLetterActions(config, reader(channel), request).discard(requireCriteria(filter, "discard"));
     }
 
     public ActionReport discard(String channel, Set<String> rowIds, OperatorRequest request) {
@@ -195,20 +213,20 @@ public final class DeadLetterAdmin {
      * <p>A skip has no effect if the row is no longer the head of its key. The report shows this for commands, the
      * router's log for events. A row in no configured database yields {@link Outcome#NOT_FOUND}.
      *
-     * @param filter must contain ids; ids without a dead letter are omitted from the report
+     * @param filter must have criteria; ids without a dead letter are omitted from the report
      * @throws KafkaException if Kafka fails; batches already committed stay in effect
      * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport skip(String channel, DeadLetterFilter filter, OperatorRequest request) {
-        return new DeadLetterActions(config, reader(channel), request).skip(requireIds(filter, "skip"));
+        return new DeadLetterActions(config, reader(channel), request).skip(requireCriteria(filter, "skip"));
     }
 
     public ActionReport skip(String channel, Set<String> rowIds, OperatorRequest request) {
         return skip(channel, DeadLetterFilter.ofRows(rowIds), request);
     }
 
-    private static DeadLetterFilter requireIds(DeadLetterFilter filter, String action) {
-        if (filter.rowIds().isEmpty()) {
+    private static DeadLetterFilter requireCriteria(DeadLetterFilter filter, String action) {
+        if (!filter.hasCriteria()) {
             throw new IllegalArgumentException(
                     "name the rows to " + action + ": an empty selection would match all dead letters");
         }

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A filter for dead letters. All given criteria must match.
@@ -104,6 +105,13 @@ public record DeadLetterFilter(
     /** Matches exactly these dead letters, and no later one with the same row id. The list must not be empty. */
     static DeadLetterFilter of(List<DeadLetter> letters) {
         return ofRows(letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet()));
+    }
+
+    /** Whether anything other than sources and limit narrows the selection. */
+    public boolean hasCriteria() {
+        return !rowIds.isEmpty()
+                || !failed.equals(TimeWindow.UNBOUNDED)
+                || Stream.of(reason, name, orderingKey, error, text).anyMatch(Optional::isPresent);
     }
 
     /** Tests all criteria but the limit. */

@@ -116,7 +116,7 @@ public final class DeadLetterReader {
         return DeadLetterLog.read(topic, channel, timeout, live -> keep.apply(DeadLetter.of(channel, live)));
     }
 
-    private Optional<List<DeadLetter>> indexed() {
+    Optional<List<DeadLetter>> indexed() {
         return index.flatMap(letters -> letters.current(timeout));
     }
 

@@ -116,6 +116,7 @@ class DeadLetterAdminTest {
         assertThat(small.groups(Topics.EVENTS, DeadLetterFilter.ALL).get(0).latest())
                 .isEqualTo(groups.get(0).latest())
                 .isNotSameAs(groups.get(0).latest());
+        assertThatThrownBy(() -> small.catalog(Topics.EVENTS)).hasMessageContaining("do not fit in memory");
     }
 
     @Test

@@ -1,0 +1,105 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The dead letters of one channel at one time, with their headers parsed for fast filtering and grouping. Immutable. */
+public final class DeadLetterCatalog {
+
+    static final DeadLetterCatalog EMPTY = new DeadLetterCatalog(List.of());
+
+    private final List<Entry> entries;
+
+    private record Cause(String name, String reason, String errorId) {}
+
+    private record Entry(
+            DeadLetter letter,
+            Cause cause,
+            String source,
+            Optional<String> orderingKey,
+            Instant lastFailure,
+            String searchText)
+            implements LetterFields {
+
+        @Override
+        public String rowId() {
+            return letter.rowId();
+        }
+
+        @Override
+        public String letterId() {
+            return letter.letterId();
+        }
+
+        @Override
+        public String name() {
+            return cause.name();
+        }
+
+        @Override
+        public String reason() {
+            return cause.reason();
+        }
+
+        @Override
+        public String errorId() {
+            return cause.errorId();
+        }
+    }
+
+    private DeadLetterCatalog(List<Entry> entries) {
+        this.entries = entries;
+    }
+
+    /** Returns a catalog of the given letters. Only those that this catalog lacks are parsed. */
+    DeadLetterCatalog updatedTo(List<DeadLetter> letters) {
+        Map<DeadLetter, Entry> known = new IdentityHashMap<>(letters.size());
+        entries.forEach(entry -> known.put(entry.letter(), entry));
+        Map<ErrorPattern, String> errorIds = new HashMap<>();
+        Map<Cause, Cause> causes = new HashMap<>();
+        return new DeadLetterCatalog(letters.stream()
+                .map(each -> known.computeIfAbsent(each, letter -> {
+                    String errorId = errorIds.computeIfAbsent(letter.errorPattern(), ErrorPattern::id);
+                    Cause cause =
+                            causes.computeIfAbsent(new Cause(letter.name(), letter.reason(), errorId), first -> first);
+                    return new Entry(
+                            letter,
+                            cause,
+                            letter.source().intern(),
+                            letter.orderingKey(),
+                            letter.lastFailure(),
+                            letter.searchText());
+                }))
+                .toList());
+    }
+
+    /** Returns the selected dead letters in replay order, without payloads and stack traces. */
+    public List<DeadLetter> list(DeadLetterFilter filter) {
+        return select(filter).map(Entry::letter).toList();
+    }
+
+    /** Groups the selected dead letters, largest group first. */
+    public List<Group> groups(DeadLetterFilter filter) {
+        Map<Cause, Group> groups = new LinkedHashMap<>();
+        select(filter)
+                .forEach(entry -> groups.merge(
+                        entry.cause(),
+                        new Group(entry.letter(), 1, entry.lastFailure(), entry.lastFailure()),
+                        Group::plus));
+        return groups.values().stream()
+                .sorted(Comparator.comparingInt(Group::count).reversed())
+                .toList();
+    }
+
+    private Stream<Entry> select(DeadLetterFilter filter) {
+        return entries.stream().filter(filter.fieldMatcher()).limit(filter.limit());
+    }
+}
