@@ -15,7 +15,7 @@
   <description>Crash tests that repeatedly kill Tailrace's processes and then verify the delivery of every row.</description>
 
   <properties>
-    <test.forks>2</test.forks>
+    <test.forks>3</test.forks>
     <publish.skip>true</publish.skip>
   </properties>
 

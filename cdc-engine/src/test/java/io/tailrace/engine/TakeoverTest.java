@@ -25,7 +25,7 @@ class TakeoverTest {
     private static final Duration MAX_TAKEOVER_AFTER_PAUSE = SlotLease.IDLE_TIMEOUT.plus(MAX_TAKEOVER_AFTER_KILL);
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void oneOfTwoStandbysTakesOverAfterKill(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String topic = stack.namespace() + ".raw.events";
@@ -77,7 +77,7 @@ class TakeoverTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void standbyTakesOverFromPausedHolderWithoutDuplicates(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (ChildJvm holder = EngineProcess.start(stack)) {

@@ -29,7 +29,7 @@ class ClaimTakeoverTest {
     private static final Duration MAX_RECOVERY_TIME = Duration.ofSeconds(25);
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void keyOfSuspendedWorkerContinuesOnAnotherExecutor(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(HANDLER_TIMEOUT))) {
             UUID id = shop.sendDue("ship", "o-1");

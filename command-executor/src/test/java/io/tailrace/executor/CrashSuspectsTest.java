@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 class CrashSuspectsTest {
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void crashingRowBecomesDeadLetterAndOthersCompleteOnce(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             Map<String, List<String>> expected = new HashMap<>();

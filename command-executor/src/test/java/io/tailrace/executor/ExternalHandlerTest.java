@@ -312,7 +312,7 @@ class ExternalHandlerTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void discardsResultOfSuspendedWorkerAfterLeaseExpires(Stack stack) throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         CountDownLatch second = new CountDownLatch(1);

@@ -112,7 +112,7 @@ class SharedTransactionTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void twoExecutorsSurviveLostConnectionsAndADatabaseCrash(Stack stack) throws Exception {
         try (ExecutorFixture fixture = ExecutorFixture.open(stack);
                 Connection connection = stack.connect()) {

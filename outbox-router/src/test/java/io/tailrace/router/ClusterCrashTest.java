@@ -51,7 +51,7 @@ class ClusterCrashTest {
 
     @Test
     @Timeout(1_800)
-    @Tag("ci")
+    @Tag("long")
     void noEventIsLostOrDuplicatedWhenBrokerAndRouterAreKilled() {
         long seed = System.nanoTime();
         Random random = new Random(seed);

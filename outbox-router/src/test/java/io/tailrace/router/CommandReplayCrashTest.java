@@ -41,7 +41,7 @@ class CommandReplayCrashTest {
 
     @Test
     @Timeout(600)
-    @Tag("ci")
+    @Tag("long")
     void removesEachDeadLetterOnceAndDispatchesItsCommandOnce(Stack stack) {
         String deadLetterTopic = stack.namespace() + ".commands.dlq";
         String redeliveryTopic = stack.namespace() + ".commands.redelivery";

@@ -39,7 +39,7 @@ class CoordinatorLostTest {
     Path state;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void resumesAfterCoordinatorOutageWithoutUsingAttempts() throws Exception {
         List<CommitHistory.Row> rows = new ArrayList<>();
         try (EmbeddedBroker dataBroker = EmbeddedBroker.builder().start()) {

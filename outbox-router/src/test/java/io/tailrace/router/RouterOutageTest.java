@@ -85,7 +85,7 @@ class RouterOutageTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void recoversFromBrokerAndTopicOutagesWithoutUsingAttempts() throws Exception {
         write("to.good", "to.deleted", "to.forbidden");
         awaitAll();

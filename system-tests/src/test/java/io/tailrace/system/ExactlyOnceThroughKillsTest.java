@@ -55,14 +55,14 @@ class ExactlyOnceThroughKillsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void deliversOnceDespiteEngineKills() throws SQLException {
         pipeline.start(PipelineStage.ROUTER);
         killRepeatedlyUnderLoad(PipelineStage.ENGINE);
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void deliversOnceDespiteRouterKills() throws SQLException {
         pipeline.start(PipelineStage.ENGINE);
         killRepeatedlyUnderLoad(PipelineStage.ROUTER);

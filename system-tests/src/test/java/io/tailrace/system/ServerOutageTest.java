@@ -62,7 +62,7 @@ class ServerOutageTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void brokerOutageUsesNoAttempts() throws SQLException {
         write("before", 0);
         stack.kafka().stop();
@@ -74,7 +74,7 @@ class ServerOutageTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void databaseOutageUsesNoAttempts() throws SQLException {
         write("before", 0);
         // These fall due during the outage: the router dispatches them, but the executor cannot claim them.
