@@ -1,0 +1,81 @@
+package io.tailrace.console.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.testkit.MutableClock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+class SnapshotTest {
+
+    private final MutableClock clock = MutableClock.at(Instant.EPOCH);
+    private final Queue<Runnable> queued = new ArrayDeque<>();
+    private int reads;
+    private Runnable duringRead = () -> {};
+    private final Snapshot<Integer> snapshot = new Snapshot<>(this::read, Snapshot.Pace.DATABASE, queued::add, clock);
+
+    @Test
+    void viewersShareOneReadAndNothingIsReadWithoutThem() {
+        for (int tab = 0; tab < 10; tab++) {
+            assertThat(look().isLoading()).isTrue();
+        }
+        queued.remove().run();
+        assertThat(look().value()).contains(1);
+
+        clock.advance(Duration.ofHours(1));
+        assertThat(queued).isEmpty();
+    }
+
+    @Test
+    void slowReadIsRepeatedLessOften() {
+        duringRead = () -> clock.advance(Duration.ofSeconds(1));
+        lookAfter(0);
+        assertThat(lookAfter(5).value()).contains(2);
+
+        assertThat(lookAfter(99).value()).contains(2);
+        assertThat(lookAfter(1).value()).contains(3);
+    }
+
+    @Test
+    void failedReadKeepsTheValueUntilOneSucceeds() {
+        lookAfter(0);
+        duringRead = () -> {
+            throw new OperationFailedException("down");
+        };
+        assertThat(lookAfter(5))
+                .isEqualTo(
+                        new Snapshot.State<>(Optional.of(1), Optional.of(Instant.EPOCH), Optional.of("down"), false));
+
+        duringRead = () -> {};
+        assertThat(lookAfter(5).error()).isEmpty();
+    }
+
+    @Test
+    void actionDuringReadCausesAnother() {
+        duringRead = snapshot::invalidate;
+
+        assertThat(lookAfter(0).isLoading()).isTrue();
+        assertThat(queued).hasSize(1);
+    }
+
+    private int read() {
+        duringRead.run();
+        return ++reads;
+    }
+
+    private Snapshot.State<Integer> look() {
+        return snapshot.get(System.nanoTime());
+    }
+
+    private Snapshot.State<Integer> lookAfter(int seconds) {
+        clock.advance(Duration.ofSeconds(seconds));
+        look();
+        Optional.ofNullable(queued.poll()).ifPresent(Runnable::run);
+        return look();
+    }
+}
