@@ -3,6 +3,8 @@ package io.tailrace.console;
 import static j2html.TagCreator.text;
 
 import io.tailrace.console.data.Backend;
+import io.tailrace.console.pages.DeadLetterPages;
+import io.tailrace.console.pages.LogPage;
 import io.tailrace.console.web.Layout;
 import io.tailrace.console.web.Page;
 import io.tailrace.console.web.Request;
@@ -67,7 +69,10 @@ public final class Console implements AutoCloseable {
         });
     }
 
-    private void register(Routes routes) {}
+    private void register(Routes routes) {
+        DeadLetterPages.register(routes, backend);
+        LogPage.register(routes, backend);
+    }
 
     public Response handle(Request request) {
         Response file = FILES.get(request.path());

@@ -3,9 +3,8 @@ package io.tailrace.console.data;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterAdmin;
-import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +41,8 @@ public final class Backend implements AutoCloseable {
         this.config = config;
         this.showPayloads = showPayloads;
         this.clock = clock;
-        this.deadLetters = new DeadLetterAdmin(config);
+        // The console may share its heap with an application.
+        this.deadLetters = new DeadLetterAdmin(config, Runtime.getRuntime().maxMemory() / 4);
     }
 
     public TailraceConfig config() {
@@ -62,13 +62,12 @@ public final class Backend implements AutoCloseable {
     }
 
     /** All dead letters of a configured channel in replay order, without payloads. */
-    public Snapshot<List<DeadLetter>> letters(String channel) {
+    public Snapshot<DeadLetterCatalog> letters(String channel) {
         if (!config.channels().contains(channel)) {
             throw new IllegalArgumentException(
                     "There is no channel '" + channel + "'. Choose one of " + config.channels() + ".");
         }
-        return fromKafka(
-                List.of("letters", channel), () -> deadLetters.listWithoutPayloads(channel, DeadLetterFilter.ALL));
+        return fromKafka(List.of("letters", channel), () -> deadLetters.catalog(channel));
     }
 
     /** @param key names the read and all its arguments; equal keys share a snapshot */

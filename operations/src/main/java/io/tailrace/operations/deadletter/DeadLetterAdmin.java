@@ -42,7 +42,7 @@ public final class DeadLetterAdmin {
         this(config, (long) (Runtime.getRuntime().maxMemory() * INDEX_HEAP_SHARE));
     }
 
-    DeadLetterAdmin(TailraceConfig config, long maxIndexBytes) {
+    public DeadLetterAdmin(TailraceConfig config, long maxIndexBytes) {
         this.config = config;
         this.freeIndexBytes = new AtomicLong(maxIndexBytes);
     }

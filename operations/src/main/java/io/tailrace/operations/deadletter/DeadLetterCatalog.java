@@ -2,6 +2,7 @@ package io.tailrace.operations.deadletter;
 
 import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
 import java.time.Instant;
+import java.util.AbstractList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -9,10 +10,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.RandomAccess;
 import java.util.stream.Stream;
 
 /** The dead letters of one channel at one time, with their headers parsed for fast filtering and grouping. Immutable. */
-public final class DeadLetterCatalog {
+public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements RandomAccess {
 
     static final DeadLetterCatalog EMPTY = new DeadLetterCatalog(List.of());
 
@@ -57,6 +59,16 @@ public final class DeadLetterCatalog {
 
     private DeadLetterCatalog(List<Entry> entries) {
         this.entries = entries;
+    }
+
+    @Override
+    public DeadLetter get(int index) {
+        return entries.get(index).letter();
+    }
+
+    @Override
+    public int size() {
+        return entries.size();
     }
 
     /** Returns a catalog of the given letters. Only those that this catalog lacks are parsed. */

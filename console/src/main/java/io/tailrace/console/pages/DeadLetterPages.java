@@ -1,0 +1,188 @@
+package io.tailrace.console.pages;
+
+import static j2html.TagCreator.a;
+import static j2html.TagCreator.code;
+import static j2html.TagCreator.div;
+import static j2html.TagCreator.each;
+import static j2html.TagCreator.label;
+import static j2html.TagCreator.option;
+import static j2html.TagCreator.p;
+import static j2html.TagCreator.select;
+import static j2html.TagCreator.span;
+import static j2html.TagCreator.text;
+
+import io.tailrace.console.data.Backend;
+import io.tailrace.console.web.Page;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Routes;
+import io.tailrace.console.web.Ui;
+import io.tailrace.console.web.Visit;
+import io.tailrace.contract.SafeText;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import j2html.tags.DomContent;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** The dead letters of all channels, grouped by cause and one by one. */
+public final class DeadLetterPages {
+
+    private final Backend backend;
+
+    private DeadLetterPages(Backend backend) {
+        this.backend = backend;
+    }
+
+    public static void register(Routes routes, Backend backend) {
+        DeadLetterPages pages = new DeadLetterPages(backend);
+        routes.page("dead-letters", pages::groups);
+        routes.page("letters", pages::letters);
+        LetterAction.register(routes, backend);
+    }
+
+    private Page groups(Visit visit) {
+        LetterSelection selection = LetterSelection.read(backend, visit);
+        LetterQuery query = selection.query();
+        List<Group> groups = selection.groups();
+        int count = groups.stream().mapToInt(Group::count).sum();
+        return Page.live(
+                "Dead letters",
+                query.command("dlq", "groups"),
+                filters(visit.request(), query),
+                summary(visit, selection, count, Ui.link("Show as a list", "letters", query.parameters())),
+                groupTable(visit, selection, groups, group -> actions(visit, group)));
+    }
+
+    private Page letters(Visit visit) {
+        LetterSelection selection = LetterSelection.read(backend, visit);
+        LetterQuery query = selection.query();
+        List<DeadLetter> letters = selection.letters();
+        return Page.live(
+                "List of dead letters",
+                query.command("dlq", "list"),
+                filters(visit.request(), query),
+                summary(
+                        visit,
+                        selection,
+                        letters.size(),
+                        Ui.link("Group by cause", "dead-letters", query.parameters())),
+                Paging.show(
+                        visit.request(),
+                        letters,
+                        shown -> Ui.table(
+                                List.of("Row", "Name", "Key", "Cause", "Failed", "Actions"),
+                                shown,
+                                letter -> List.of(
+                                        Ui.rowLink(letter.rowId()),
+                                        name(letter),
+                                        each(letter.orderingKey().stream()
+                                                .map(key -> Ui.link(SafeText.of(key), "letters", Map.of("key", key)))),
+                                        cause(letter),
+                                        each(
+                                                Ui.time(letter.lastFailure()),
+                                                div("attempts: " + letter.attempts())
+                                                        .withClass("muted")),
+                                        actions(visit, LetterQuery.of(letter))),
+                                selection.emptyMessage())));
+    }
+
+    static DomContent groupTable(
+            Visit visit, LetterSelection selection, List<Group> groups, Function<LetterQuery, DomContent> actions) {
+        return Paging.show(
+                visit.request(),
+                groups,
+                shown -> Ui.table(
+                        List.of("Rows", "Name", "Cause", "First and last failure", "Actions"),
+                        shown,
+                        group -> {
+                            LetterQuery members = selection.query().narrowedTo(group);
+                            return List.of(
+                                    Ui.link(
+                                            Ui.number(group.count()) + (group.count() == 1 ? " row" : " rows"),
+                                            "letters",
+                                            members.parameters()),
+                                    name(group.latest()),
+                                    cause(group.latest()),
+                                    each(div(Ui.time(group.first())), div(Ui.time(group.last()))),
+                                    actions.apply(members));
+                        },
+                        selection.emptyMessage()));
+    }
+
+    private DomContent filters(Request request, LetterQuery query) {
+        List<String> channels = backend.config().channels();
+        Map<String, String> fromLink = new HashMap<>(query.parameters());
+        fromLink.keySet().retainAll(Set.of("id", "reason", "error"));
+        return each(
+                Ui.filters(
+                        request.path(),
+                        Ui.field(request, "Search", "text"),
+                        label(
+                                span("Channel"),
+                                select(option("all").withValue(""))
+                                        .withName("channel")
+                                        .with(channels.stream()
+                                                .map(channel -> option(channel)
+                                                        .withCondSelected(query.get("channel")
+                                                                .equals(Optional.of(channel)))))),
+                        Ui.field(request, "Name (* for any text)", "name"),
+                        Ui.field(request, "Key", "key"),
+                        Ui.field(request, "Since (2h, 2030-01-01)", "since"),
+                        Ui.field(request, "Until", "until"),
+                        Ui.hidden(fromLink)),
+                div().withClass("actions")
+                        .with(fromLink.entrySet().stream()
+                                .map(only -> span(
+                                        text("Only " + only.getKey() + " "),
+                                        code(only.getValue()),
+                                        text(" ("),
+                                        a("any " + only.getKey())
+                                                .withHref(query.with(only.getKey(), "")
+                                                        .address(request.path())),
+                                        text(")")))));
+    }
+
+    /** Offers actions on the whole selection if it has one channel, as a replay does. */
+    private static DomContent summary(Visit visit, LetterSelection selection, int count, DomContent otherView) {
+        LetterQuery query = selection.query();
+        return div().condWith(
+                        count > 0,
+                        p(span(selection.describeCount(count) + "."), otherView)
+                                .withClass("actions")
+                                .condWith(query.get("channel").isPresent(), buttons(visit, query, " all…")));
+    }
+
+    private static DomContent actions(Visit visit, LetterQuery query) {
+        return div(buttons(visit, query, "…")).withClass("actions");
+    }
+
+    private static DomContent buttons(Visit visit, LetterQuery query, String suffix) {
+        return visit.readOnly()
+                ? button("Preview replay", query, "replay")
+                : each(
+                        button("Replay" + suffix, query, "replay"),
+                        button("Skip" + suffix, query, "skip"),
+                        button("Discard" + suffix, query, "discard"));
+    }
+
+    static DomContent button(String caption, LetterQuery query, String path) {
+        return a(caption).withHref(query.address(path)).withClass("button");
+    }
+
+    private static DomContent name(DeadLetter letter) {
+        return each(
+                div(SafeText.singleLine(letter.name())), div(letter.channel()).withClass("muted"));
+    }
+
+    private static DomContent cause(DeadLetter letter) {
+        return each(
+                Ui.badge(Ui.Tone.BAD, letter.reason()),
+                text(" "),
+                code(letter.errorClass()),
+                div(SafeText.singleLine(letter.errorSummary())));
+    }
+}

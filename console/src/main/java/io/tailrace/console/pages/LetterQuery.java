@@ -1,0 +1,117 @@
+package io.tailrace.console.pages;
+
+import io.tailrace.console.web.BadRequestException;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Ui;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.ErrorPattern;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A selection of dead letters, as the parameters of an address, as a filter, and as options of {@code tailrace dlq}.
+ *
+ * @param parameters named like the options; unknown and empty ones are dropped
+ */
+record LetterQuery(Map<String, String> parameters) {
+
+    private static final List<String> NAMES =
+            List.of("channel", "id", "name", "reason", "error", "key", "text", "since", "until");
+
+    LetterQuery {
+        Map<String, String> known = new HashMap<>(parameters);
+        known.keySet().retainAll(NAMES);
+        // Spaces may be part of a key or id.
+        known.replaceAll((name, value) -> name.equals("key") || name.equals("id") ? value : value.strip());
+        known.values().removeIf(String::isEmpty);
+        parameters = Map.copyOf(known);
+    }
+
+    static LetterQuery of(Request request) {
+        return new LetterQuery(request.parameters());
+    }
+
+    static LetterQuery of(DeadLetter letter) {
+        return new LetterQuery(Map.of("channel", letter.channel(), "id", letter.letterId()));
+    }
+
+    /** An empty value removes the parameter. */
+    LetterQuery with(String name, String value) {
+        Map<String, String> changed = new HashMap<>(parameters);
+        changed.put(name, value);
+        return new LetterQuery(changed);
+    }
+
+    LetterQuery narrowedTo(Group group) {
+        DeadLetter letter = group.latest();
+        // A malformed row's name may have spaces around it.
+        String name = letter.name().equals(letter.name().strip()) ? letter.name() : "*" + letter.name() + "*";
+        return with("channel", letter.channel())
+                .with("name", name)
+                .with("reason", letter.reason())
+                .with("error", letter.errorId());
+    }
+
+    Optional<String> get(String name) {
+        return Optional.ofNullable(parameters.get(name));
+    }
+
+    /** Returns the selected channel, or all. */
+    List<String> channels(TailraceConfig config) {
+        List<String> selected = get("channel").map(List::of).orElse(config.channels());
+        if (!config.channels().containsAll(selected)) {
+            throw new BadRequestException("There is no channel '%s'. Choose one of %s."
+                    .formatted(selected.get(0), String.join(", ", config.channels())));
+        }
+        return selected;
+    }
+
+    /** @param now the time from which an age such as {@code 2h} counts back */
+    DeadLetterFilter filter(Instant now) {
+        if (!get("error").map(ErrorPattern::isId).orElse(true)) {
+            throw new BadRequestException("'error' takes the id from a group's link. Use 'text' to search messages.");
+        }
+        return new DeadLetterFilter(
+                        get("id").map(Set::of).orElse(Set.of()),
+                        get("reason"),
+                        get("name"),
+                        get("key"),
+                        Integer.MAX_VALUE)
+                .withError(get("error"))
+                .withText(get("text"))
+                .failedIn(window(now));
+    }
+
+    TimeWindow window(Instant now) {
+        return new TimeWindow(
+                get("since").map(time -> TimeWindow.parseTime(time, now)).orElse(Instant.MIN),
+                get("until").map(time -> TimeWindow.parseTime(time, now)).orElse(Instant.MAX));
+    }
+
+    String address(String path) {
+        return Ui.address(path, parameters);
+    }
+
+    /** Returns the given words, followed by the options. */
+    List<String> command(String... verb) {
+        List<String> words = new ArrayList<>(List.of(verb));
+        for (String name : NAMES) {
+            // On its own, such a value would be read as an option or as a file of arguments.
+            get(name)
+                    .ifPresent(value -> words.addAll(
+                            value.startsWith("-") || value.startsWith("@")
+                                    ? List.of("--" + name + "=" + value)
+                                    : List.of("--" + name, value)));
+        }
+        return words;
+    }
+}

@@ -1,0 +1,58 @@
+package io.tailrace.console.pages;
+
+import io.tailrace.console.data.Backend;
+import io.tailrace.console.data.Snapshot;
+import io.tailrace.console.web.Ui;
+import io.tailrace.console.web.Visit;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The dead letters that a page's address selects.
+ *
+ * @param isComplete false while a selected channel has not been read
+ */
+record LetterSelection(
+        LetterQuery query, DeadLetterFilter filter, List<DeadLetterCatalog> catalogs, boolean isComplete) {
+
+    static LetterSelection read(Backend backend, Visit visit) {
+        LetterQuery query = LetterQuery.of(visit.request());
+        DeadLetterFilter filter = query.filter(backend.clock().instant());
+        List<Snapshot<DeadLetterCatalog>> snapshots =
+                query.channels(backend.config()).stream().map(backend::letters).toList();
+        // Starts all reads before waiting for the first.
+        snapshots.forEach(snapshot -> snapshot.get(System.nanoTime()));
+        List<DeadLetterCatalog> known = snapshots.stream()
+                .flatMap(snapshot -> visit.read(snapshot).stream())
+                .toList();
+        return new LetterSelection(query, filter, known, known.size() == snapshots.size());
+    }
+
+    List<DeadLetter> letters() {
+        return catalogs.stream()
+                .flatMap(catalog -> catalog.list(filter).stream())
+                .toList();
+    }
+
+    List<Group> groups() {
+        return catalogs.stream()
+                .flatMap(catalog -> catalog.groups(filter).stream())
+                .sorted(Comparator.comparingInt(Group::count).reversed())
+                .toList();
+    }
+
+    String emptyMessage() {
+        if (!isComplete) {
+            return "Not known yet.";
+        }
+        return query.parameters().isEmpty() ? "No dead letters." : "No dead letters match.";
+    }
+
+    String describeCount(int count) {
+        return (isComplete ? "" : "At least ") + Ui.number(count) + (count == 1 ? " dead letter" : " dead letters");
+    }
+}

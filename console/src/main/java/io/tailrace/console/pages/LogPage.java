@@ -1,0 +1,77 @@
+package io.tailrace.console.pages;
+
+import static j2html.TagCreator.code;
+import static j2html.TagCreator.p;
+import static j2html.TagCreator.text;
+
+import io.tailrace.console.data.Backend;
+import io.tailrace.console.web.Page;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Routes;
+import io.tailrace.console.web.Ui;
+import io.tailrace.console.web.Visit;
+import io.tailrace.operations.OperatorLog;
+import io.tailrace.operations.TimeWindow;
+import j2html.tags.DomContent;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Who did what, in any console or on the command line. */
+public final class LogPage {
+
+    private final Backend backend;
+    private final OperatorLog log;
+
+    private LogPage(Backend backend) {
+        this.backend = backend;
+        this.log = new OperatorLog(backend.config());
+    }
+
+    public static void register(Routes routes, Backend backend) {
+        routes.page("log", new LogPage(backend)::show);
+    }
+
+    private Page show(Visit visit) {
+        Request request = visit.request();
+        // These options have the same meaning as for dead letters.
+        Map<String, String> parameters = new HashMap<>(request.parameters());
+        parameters.keySet().retainAll(Set.of("text", "since", "until"));
+        LetterQuery query = new LetterQuery(parameters);
+        TimeWindow window = query.window(backend.clock().instant());
+        String search = query.get("text").orElse("");
+        return Page.live(
+                "Log",
+                query.command("log"),
+                Ui.filters(
+                        "log",
+                        Ui.field(request, "Search", "text"),
+                        Ui.field(request, "Since (2h, 2030-01-01)", "since"),
+                        Ui.field(request, "Until", "until")),
+                visit.show(
+                        backend.fromKafka(List.of("log"), log::latest),
+                        entries -> Paging.show(
+                                request,
+                                entries.stream()
+                                        .filter(entry -> entry.matches(window, search))
+                                        .toList(),
+                                LogPage::table)),
+                p("The log omits db verbs, direct SQL, and actions taken while Kafka was unreachable.")
+                        .withClass("muted"));
+    }
+
+    private static DomContent table(List<OperatorLog.Entry> entries) {
+        return Ui.table(
+                List.of("When", "Who", "Action", "Target", "Result", "Why"),
+                entries,
+                entry -> List.of(
+                        Ui.time(entry.at()),
+                        text(entry.who()),
+                        text(entry.action()),
+                        code(entry.target()),
+                        text(entry.result()),
+                        text(entry.why())),
+                "No actions.");
+    }
+}
