@@ -175,7 +175,7 @@ share_classes() {
     done
     verb=${1:-help}
     case " $* " in *' -h '* | *' --help '*) verb=help ;; esac
-    case $verb in run | dev | demo | prove | *[!A-Za-z-]*) return ;; esac
+    case $verb in run | console | dev | demo | prove | *[!A-Za-z-]*) return ;; esac
     open_cache || return
     for list in "$cache"/*.new; do
         [ -f "$list" ] && mv -f "$list" "${list%.new}.classes" && outdated=true
@@ -193,7 +193,7 @@ launch() {
     # Long-running verbs use the default collector. Short ones start faster with the serial collector and only C1.
     case ${1:-} in
         dev | demo) options='-Xmx1g' ;;
-        run) options='-Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
+        run | console) options='-Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
         *) options='-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1' ;;
     esac
     # Newer JVMs warn about RocksDB's native library and Kafka's use of Unsafe to unmap files, unless these are allowed.

@@ -10,6 +10,7 @@ import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.CommandsVerbs;
 import io.tailrace.cli.verbs.ConfigVerbs;
+import io.tailrace.cli.verbs.ConsoleVerb;
 import io.tailrace.cli.verbs.DbVerbs;
 import io.tailrace.cli.verbs.DlqVerbs;
 import io.tailrace.cli.verbs.EngineVerbs;
@@ -66,6 +67,7 @@ final class Tailrace extends Verb {
             ProveVerbs.class,
             DevVerb.class,
             RunVerb.class,
+            ConsoleVerb.class,
             DbVerbs.class,
             EngineVerbs.class,
             RoutesVerbs.class,

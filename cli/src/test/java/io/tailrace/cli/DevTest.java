@@ -44,6 +44,9 @@ class DevTest {
             String deadLetterId = awaitDeadLetter();
             assertUnfixedReplayFailsAgain(deadLetterId);
             assertListOutput();
+            assertThat(ConsoleVerbsTest.get(dev.awaitLine("Console     http", TIMEOUT), "")
+                            .statusCode())
+                    .isEqualTo(200);
             assertReleasedJsonFields(deadLetterId);
             dev.terminate();
             dev.awaitExit(STOP_TIMEOUT);

@@ -45,7 +45,7 @@ class DocumentedCommandsTest {
     private static final Pattern SQL = Pattern.compile("(?ms)^```sql\n(.*?)^```");
 
     /** These verbs start servers or run until they are stopped. */
-    private static final Pattern LONG_RUNNING = Pattern.compile("(run|dev|demo|prove)\\b");
+    private static final Pattern LONG_RUNNING = Pattern.compile("(run|console|dev|demo|prove)\\b");
 
     private static final CommandLine PARSER = Tailrace.commandLine();
 

@@ -73,7 +73,6 @@ class TailraceTest {
                 "commands show nothing",
                 "commands purge",
                 "commands purge --older-than 1s",
-                "demo",
                 "prove",
                 "prove engine --kills 0",
                 "prove engine --fault everything",

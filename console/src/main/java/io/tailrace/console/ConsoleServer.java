@@ -57,6 +57,7 @@ public final class ConsoleServer implements AutoCloseable {
         }
         // The JDK reads these before it creates its first server. By default, an incomplete request keeps its thread.
         System.getProperties().putIfAbsent("sun.net.httpserver.maxReqTime", "10");
+        System.getProperties().putIfAbsent("sun.net.httpserver.maxRspTime", "120");
         System.getProperties().putIfAbsent("sun.net.httpserver.nodelay", "true");
         try {
             ConsoleServer started = new ConsoleServer(console, HttpServer.create(address, 0), users);

@@ -68,7 +68,9 @@ class ArchitectureTest {
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("console", Set.of("contract", "operations")),
             Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
-            Map.entry("spring", Set.of("contract", "client", "postgres", "executor", "jackson3", "testing", "runtime")),
+            Map.entry(
+                    "spring",
+                    Set.of("contract", "client", "postgres", "executor", "jackson3", "testing", "runtime", "console")),
             Map.entry("modulith", Set.of("contract", "client", "spring")),
             Map.entry("embedded", Set.of()),
             Map.entry("testkit", Set.of("embedded")),
@@ -88,6 +90,7 @@ class ArchitectureTest {
                             "router",
                             "executor",
                             "operations",
+                            "console",
                             "embedded",
                             "proof")));
 

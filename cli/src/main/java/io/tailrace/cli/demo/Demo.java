@@ -3,7 +3,9 @@ package io.tailrace.cli.demo;
 import io.tailrace.cli.demo.DemoSummary.ObservedResults;
 import io.tailrace.cli.demo.DemoTopicObserver.ObservedRecord;
 import io.tailrace.cli.demo.ShopDatabase.Effect;
+import io.tailrace.cli.dev.DevVerb;
 import io.tailrace.cli.runtime.GracefulShutdown;
+import io.tailrace.cli.runtime.RunningConsole;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.deadletter.DeadLetter;
@@ -12,6 +14,7 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.operations.deadletter.Replay.Outcome;
 import java.io.IOException;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
@@ -59,7 +62,9 @@ final class Demo {
     private record DeliverySnapshot(
             Set<UUID> events, List<ObservedRecord> records, List<Effect> effects, Set<UUID> commands) {}
 
-    DemoSummary run() throws IOException, SQLException, InterruptedException, DemoAbortedException {
+    /** Runs the scenario and reports its summary. Unless {@code once}, a passed demo continues until shutdown. */
+    DemoSummary run(boolean once, Consumer<DemoSummary> report)
+            throws IOException, SQLException, InterruptedException, DemoAbortedException {
         startedMs = clock.millis();
         reportProgress("starting PostgreSQL and Kafka");
         try (DemoStack stack = DemoStack.start(clock)) {
@@ -68,7 +73,38 @@ final class Demo {
             reportProgress("starting engine, router and executor");
             stack.parts().start();
             await("all parts to be ready", stack, stack.parts()::areReady);
-            return runScenario(stack, database);
+            DemoSummary summary = runScenario(stack, database);
+            report.accept(summary);
+            if (!once && summary.passed()) {
+                serveConsole(stack, database);
+            }
+            return summary;
+        }
+    }
+
+    /** Gives the console something to show: steady orders, and dead letters whose cause is repaired. */
+    private void serveConsole(DemoStack stack, ShopDatabase database) throws SQLException, InterruptedException {
+        // PostgreSQL is a separate process and would outlive the JVM.
+        shutdown.onStopTimeout(() -> stack.servers().postgres().stopImmediate());
+        DemoShop shop = new DemoShop(database);
+        database.setSwitch(DemoScenario.CARRIER, false);
+        shop.bookCarriers();
+        while (database.countPendingCommands() > 0) {
+            if (shutdown.isRequestedWithin(POLL_INTERVAL)) {
+                return;
+            }
+        }
+        database.setSwitch(DemoScenario.CARRIER, true);
+        try (RunningConsole console = RunningConsole.startForDevelopment(stack.repairedConfig());
+                Connection connection = database.connect()) {
+            progress.accept(
+                    "%nThe shop stays open until Ctrl-C. A carrier outage has left %d dead letters for you to replay."
+                            .formatted(DemoScenario.FAILED_BOOKINGS));
+            progress.accept(DevVerb.SECURITY_WARNING);
+            progress.accept("Console: " + console.url());
+            for (int order = DemoScenario.ORDERS; !shutdown.isRequestedWithin(POLL_INTERVAL); order++) {
+                shop.writeFurtherOrder(connection, order);
+            }
         }
     }
 
@@ -97,8 +133,8 @@ final class Demo {
 
             reportProgress(
                     "repairing: adding a route for %s and switching the carrier on", DemoScenario.POINTS_GRANTED);
-            stack.addRoute("loyalty.*");
-            database.switchOn(DemoScenario.CARRIER);
+            stack.parts().reload(stack.repairedConfig().router());
+            database.setSwitch(DemoScenario.CARRIER, true);
             long replayed = replay(deadLetters);
             reportProgress("%d dead letters replayed", replayed);
             await("the replayed rows to arrive", stack, () -> {

@@ -38,6 +38,9 @@ final class DemoScenario {
     /** One in this many orders schedules a delayed command. */
     static final int DELAYED_ONE_IN = 25;
 
+    /** Dead letters that the demo leaves for the console; enough for three replay steps. */
+    static final int FAILED_BOOKINGS = 25;
+
     static final int FAILED_ATTEMPTS = 2;
 
     static final Duration MIN_DELAY = Duration.ofMillis(1_500);

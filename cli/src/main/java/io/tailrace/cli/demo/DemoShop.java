@@ -55,6 +55,28 @@ final class DemoShop {
                 .reduce(new TransactionCounts(0, 0, 0), TransactionCounts::plus);
     }
 
+    void bookCarriers() throws SQLException {
+        try (Connection connection = database.connect()) {
+            connection.setAutoCommit(false);
+            for (int parcel = 0; parcel < DemoScenario.FAILED_BOOKINGS; parcel++) {
+                client.commands().schedule(connection, command(DemoScenario.BOOK_CARRIER, "parcel-" + parcel, 1, 0));
+            }
+            connection.commit();
+        }
+    }
+
+    /** Commits the event and commands of one order after the counted scenario. */
+    void writeFurtherOrder(Connection connection, int number) throws SQLException {
+        String customer = "customer-" + number % DemoScenario.CUSTOMERS;
+        int failures = number % DemoScenario.FAILING_ONE_IN == 0 ? DemoScenario.FAILED_ATTEMPTS : 0;
+        connection.setAutoCommit(false);
+        client.outbox().publish(connection, event(DemoScenario.ORDER_PLACED, customer, number));
+        client.commands().schedule(connection, command(DemoScenario.CHARGE_CARD, customer, number, failures));
+        client.commands()
+                .schedule(connection, command(DemoScenario.SEND_REMINDER, customer, number, 0), Duration.ofMinutes(1));
+        connection.commit();
+    }
+
     /** Writes the orders of some customers, on one thread and one connection. */
     private final class OrderWriter {
 

@@ -78,12 +78,12 @@ record DemoStack(Path directory, EmbeddedStack servers, TailraceConfig config, R
         }
     }
 
-    /** Adds a rule to the running router, as a changed configuration file would. */
-    void addRoute(String pattern) {
+    /** Returns the configuration with the route that is missing at first. */
+    TailraceConfig repairedConfig() {
         RouterConfig router = config.router();
         List<RoutesConfig.Rule> rules = new ArrayList<>(router.routes().rules());
-        rules.add(new RoutesConfig.Rule(pattern, "shop.events.{context}"));
-        parts.reload(router.with(new RoutesConfig(RoutesConfig.Default.NONE, rules), router.retry()));
+        rules.add(new RoutesConfig.Rule("loyalty.*", "shop.events.{context}"));
+        return config.with(router.with(new RoutesConfig(RoutesConfig.Default.NONE, rules), router.retry()));
     }
 
     @Override

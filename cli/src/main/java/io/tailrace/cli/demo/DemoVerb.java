@@ -2,8 +2,6 @@ package io.tailrace.cli.demo;
 
 import io.tailrace.cli.output.CliLogging;
 import io.tailrace.cli.output.ExitCodes;
-import io.tailrace.cli.output.ProgramName;
-import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.embedded.ServerPackage;
@@ -29,23 +27,18 @@ import picocli.CommandLine.Option;
         footer = {"  tailrace demo --once", "  tailrace demo --once -o json | jq .eventsMissing"})
 public final class DemoVerb extends Verb.WithOutput {
 
-    @Option(names = "--once", description = "Run once and exit.")
+    @Option(names = "--once", description = "Exit instead of serving the web console until Ctrl-C.")
     private boolean once;
 
     @Override
     public Integer call() throws IOException, SQLException, InterruptedException {
-        if (!once) {
-            throw new UsageError(
-                    "the demo requires --once (for a stack that keeps running: " + ProgramName.get() + " dev)");
-        }
         ServerPackage.requireInstalled();
         PrintWriter err = err();
         Path log = Files.createTempFile("tailrace-demo-", ".log");
         CliLogging.redirectTo(log);
         try (GracefulShutdown shutdown = GracefulShutdown.install()) {
             Demo demo = new Demo(Clock.systemUTC(), err::println, shutdown);
-            DemoSummary summary = demo.run();
-            print(summary);
+            DemoSummary summary = demo.run(once, this::print);
             if (summary.passed()) {
                 Files.deleteIfExists(log);
                 return ExitCodes.OK;

@@ -37,8 +37,8 @@ record ShopDatabase(SqlRunner runner) {
         runner.execute(TABLES);
     }
 
-    void switchOn(String name) throws SQLException {
-        runner.execute("UPDATE shop.switches SET is_on = true WHERE name = '" + name + "'");
+    void setSwitch(String name, boolean isOn) throws SQLException {
+        runner.execute("UPDATE shop.switches SET is_on = " + isOn + " WHERE name = '" + name + "'");
     }
 
     Set<UUID> eventIds() throws SQLException {

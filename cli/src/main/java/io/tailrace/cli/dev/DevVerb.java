@@ -8,6 +8,7 @@ import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.HandlerJars;
 import io.tailrace.cli.runtime.MonitoringServer;
 import io.tailrace.cli.runtime.OfflineStartChecks;
+import io.tailrace.cli.runtime.RunningConsole;
 import io.tailrace.cli.runtime.TailraceService;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.StartRefused;
@@ -50,7 +51,7 @@ import picocli.CommandLine.Option;
         })
 public final class DevVerb extends Verb {
 
-    static final String SECURITY_WARNING =
+    public static final String SECURITY_WARNING =
             "Every user of this machine can reach both servers without a password, and run programs as you through PostgreSQL.";
 
     @Option(
@@ -79,14 +80,15 @@ public final class DevVerb extends Verb {
             HandlerJars jars = new OfflineStartChecks(yaml).verify(parts, true);
             MonitoringServer.requireFreePort(config.http());
             TailraceService service = new TailraceService(config, parts, jars, ConfigOption.of(yaml));
-            try (EmbeddedStack stack = startServers(data, config)) {
+            try (EmbeddedStack stack = startServers(data, config);
+                    RunningConsole console = RunningConsole.startForDevelopment(config)) {
                 // PostgreSQL is a separate process and would outlive the JVM.
                 shutdown.onStopTimeout(() -> stack.postgres().stopImmediate());
                 PrintWriter err = err();
                 int exitCode;
                 try {
                     DevConfig.prepareDatabase(stack, config);
-                    exitCode = service.run(shutdown, err, () -> printBanner(stack, config, data));
+                    exitCode = service.run(shutdown, err, () -> printBanner(stack, config, data, console.url()));
                 } catch (StartRefused e) {
                     err.println("Refused: " + e.getMessage());
                     exitCode = ExitCodes.REFUSED;
@@ -137,7 +139,7 @@ public final class DevVerb extends Verb {
         }
     }
 
-    private void printBanner(EmbeddedStack stack, TailraceConfig config, Path data) {
+    private void printBanner(EmbeddedStack stack, TailraceConfig config, Path data, String console) {
         String psql = stack.postgres().psqlLine(config.source().database());
         String kafka = stack.broker().bootstrapServers();
         String namespace = config.namespace().value();
@@ -147,6 +149,7 @@ public final class DevVerb extends Verb {
 
                 Tailrace runs. Data and configuration: %s
 
+                Console     %s
                 PostgreSQL  %s
                 Kafka       kcat -b %s -L
                 Metrics     %s
@@ -164,6 +167,7 @@ public final class DevVerb extends Verb {
                 Ctrl-C stops it.
                 """,
                 data,
+                console,
                 psql,
                 kafka,
                 metricsAddress(config.http()),

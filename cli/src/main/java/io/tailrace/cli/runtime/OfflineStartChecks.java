@@ -87,6 +87,7 @@ public final class OfflineStartChecks {
             }
             ExecutorChecks.of(config, jars.handlers(), Clock.systemUTC()).forEach(this::run);
         }
+        run(() -> RunningConsole.requireOwnPort(config));
         if (!problems.isEmpty()) {
             problems.sort(Comparator.comparingInt(problem -> problem.line().orElse(Integer.MAX_VALUE)));
             throw new InvalidConfigException(file.toString(), problems);

@@ -31,7 +31,7 @@ public final class ConfigVerbs extends Verb.Group {
             name = "check",
             description =
                     "Report the configuration problems that would prevent a start on this machine. Opens no connections, and "
-                            + "does not test http.port or libraries that a handler loads later.",
+                            + "does not test ports or libraries that a handler loads later.",
             footer = {"  tailrace config check --config tailrace.yml"})
     static final class CheckVerb extends Verb.WithOutput {
 

@@ -3,7 +3,9 @@ package io.tailrace.cli.verbs;
 import io.tailrace.cli.config.MultiSourceOption;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.HandlerJars;
+import io.tailrace.cli.runtime.RunningConsole;
 import io.tailrace.cli.runtime.TailraceService;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.runtime.parts.PartType;
 import java.util.List;
 import java.util.Set;
@@ -38,7 +40,11 @@ public final class RunVerb extends Verb {
         try (GracefulShutdown shutdown = GracefulShutdown.install()) {
             HandlerJars handlers =
                     partTypes.contains(PartType.EXECUTOR) ? HandlerJars.fromClassPath() : HandlerJars.NONE;
-            return new TailraceService(config.read(), partTypes, handlers, config).run(shutdown, err(), () -> {});
+            TailraceConfig settings = config.read();
+            RunningConsole.requireOwnPort(settings);
+            try (RunningConsole console = settings.console().enabled() ? RunningConsole.start(settings) : null) {
+                return new TailraceService(settings, partTypes, handlers, config).run(shutdown, err(), () -> {});
+            }
         }
     }
 }
