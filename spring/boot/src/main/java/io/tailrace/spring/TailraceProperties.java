@@ -15,7 +15,19 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record TailraceProperties(
         @DefaultValue("true") boolean enabled,
         @DefaultValue("classpath:tailrace.yml") String config,
-        @DefaultValue("executor") Set<Part> parts) {
+        @DefaultValue("executor") Set<Part> parts,
+        @DefaultValue Console console) {
+
+    /**
+     * Where and for whom the web console is mounted.
+     *
+     * @param path below the application's context path
+     * @param role the role that each user of the console needs
+     */
+    public record Console(
+            boolean enabled,
+            @DefaultValue("/tailrace") String path,
+            @DefaultValue("TAILRACE") String role) {}
 
     /** Repeats the runtime's part types, because an application that only publishes lacks the runtime. */
     public enum Part {
