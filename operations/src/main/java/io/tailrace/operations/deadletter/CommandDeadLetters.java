@@ -1,5 +1,11 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import io.tailrace.operations.OperatorDatabase;
+import org.jspecify.annotations.Nullable;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
@@ -35,6 +41,11 @@ import org.apache.kafka.common.KafkaException;
  * remove the new dead letter.
  */
 final class CommandDeadLetters {
+
+    /** Compares under the row lock. Returns no row if the command is locked. */
+    private static final String REQUEUE_IF_UNCHANGED = """
+            SELECT CASE WHEN c.failure = ? THEN %s(c.id) ELSE 'NOT_DEAD' END
+            FROM (SELECT id, %s AS failure FROM %s WHERE id = ? FOR UPDATE SKIP LOCKED) c""";
 
     private final DeadCommandReader rows;
     private final CommandAdmin commands;
@@ -96,19 +107,26 @@ final class CommandDeadLetters {
         }
     }
 
-    ActionReport replay(List<DeadLetter> letters) {
+    ActionReport replay(List<DeadLetter> letters, Replay.Conditions conditions) {
+Function<List<DeadLetter>, List<LetterResult>> plan = batch -> conditions.countsNewer() ? countNewer(evaluate(batch)) : evaluate(batch);
         if (request.dryRun()) {
-            return ActionReport.complete(request, countNewer(evaluate(letters)));
+            return ActionReport.complete(request, plan.apply(letters));
         }
         Map<String, LetterResult> outcomes = new LinkedHashMap<>();
         try (SyncProducer auditProducer = new SyncProducer(config)) {
             for (int from = 0; from < letters.size(); from += DeadLetterTransactions.BATCH_ROWS) {
                 int to = Math.min(letters.size(), from + DeadLetterTransactions.BATCH_ROWS);
-                List<LetterResult> evaluated = countNewer(evaluate(letters.subList(from, to)));
+                List<LetterResult> evaluated = plan.apply(letters.subList(from, to));
                 // Write the audit records first, so that a crash cannot leave an unaudited requeue.
                 auditProducer.write(
                         toRequeue(evaluated).map(records::requeueAudit).toList());
-                evaluated.forEach(row -> outcomes.put(row.letter().letterId(), requeue(row)));
+                new OperatorDatabase(config.source()).call("requeue_command", connection -> {
+for (LetterResult row : evaluated) {
+String id = row.letter().letterId();
+outcomes.put(id, requeue(connection, row, conditions.failures().get(id)));
+}
+return outcomes;
+});
             }
             return clearFinished(outcomes);
         } catch (KafkaException | OperationFailedException e) {
@@ -239,11 +257,17 @@ final class CommandDeadLetters {
         return evaluated.stream().filter(CommandDeadLetters::mayBeRequeued).map(LetterResult::letter);
     }
 
-    private LetterResult requeue(LetterResult evaluated) {
+    private LetterResult requeue(Connection connection, LetterResult evaluated, @Nullable Long failure) throws SQLException {
         if (!mayBeRequeued(evaluated)) {
             return evaluated;
         }
-        return switch (commands.requeue(evaluated.letter().uuid().orElseThrow())) {
+        UUID id = evaluated.letter().uuid().orElseThrow();
+TableNames tables = config.source().tables();
+String function = tables.qualified("requeue_command");
+String conditional = REQUEUE_IF_UNCHANGED.formatted(function, DeadLetterRows.FAILURE, tables.qualified(tables.internalCommand()));
+String result = failure == null ? Sql.one(connection, "SELECT " + function + "(?)", row -> row.getString(1), id)
+ : Sql.first(connection, conditional, row -> row.getString(1), failure, id).orElse("RUNNING");
+return switch (CommandAdmin.ActionResult.valueOf(result)) {
             case OK -> evaluated.withOutcome(Outcome.REPLAYED);
             case RUNNING -> evaluated.withOutcome(Outcome.RUNNING);
             case DUPLICATE -> evaluated.withOutcome(Outcome.DUPLICATE);

@@ -1,5 +1,6 @@
 package io.tailrace.operations.deadletter;
 
+import java.util.Collection;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
@@ -45,6 +46,11 @@ final class DeadLetterRows {
     private static final String UNBLOCK_KEYS = """
             UPDATE %s SET halts = false WHERE subscription = ? AND event_id = ANY (?) AND status = 'DEAD' AND halts""";
 
+    /** The expression for {@link Result#failure}. */
+    static final String FAILURE = """
+            CASE WHEN status = 'COMPLETED' THEN -1
+                WHEN isfinite(failed_at) THEN (extract(epoch FROM failed_at) * 1000000)::bigint ELSE 0 END""";
+
     private final TailraceConfig config;
     private final String channel;
 
@@ -64,6 +70,43 @@ final class DeadLetterRows {
         boolean isForeign(DeadLetter letter) {
             return foreign.contains(letter.key());
         }
+    }
+
+    /**
+     * The state of a command or inbox row.
+     *
+     * @param failure the time of the last failure in microseconds; 0 if there is none, -1 if the row is completed. Unlike
+     *     the revision, it does not change when a row is skipped, requeued or blocked
+     */
+    record Result(String status, long failure) {
+        static final Result MISSING = new Result("", 0);
+    }
+
+    /** Reads rows by their primary key, and returns their states by letter id. */
+    Map<String, Result> results(List<ReplayStep.Row> rows) {
+        Map<String, Result> results = new HashMap<>();
+        for (TailraceConfig each : config.eachSource()) {
+            Map<String, UUID> ids = new HashMap<>();
+            rows.stream().filter(row -> config.sources().size() == 1 || row.source().equals(each.ceSource()))
+                    .forEach(row -> OperatorDatabase.parseUuid(row.rowId()).ifPresent(id -> ids.put(row.letterId(), id)));
+            if (!ids.isEmpty() && !channel.equals(Topics.EVENTS)) {
+                Map<UUID, Result> found = results(each.source(), ids.values());
+                ids.forEach((letterId, id) -> results.put(letterId, found.getOrDefault(id, Result.MISSING)));
+            }
+        }
+        return results;
+    }
+
+    private Map<UUID, Result> results(SourceConfig source, Collection<UUID> ids) {
+        TableNames tables = source.tables();
+        String commands = "SELECT id, status, %s FROM %s WHERE id = ANY (?)".formatted(FAILURE, tables.qualified(tables.internalCommand()));
+        String inbox = "SELECT event_id, status, %s FROM %s WHERE event_id = ANY (?) AND subscription = ?".formatted(FAILURE, tables.qualified(TableNames.DELIVERY));
+        Sql.RowMapper<Result> result = row -> new Result(row.getString(2), row.getLong(3));
+        return new OperatorDatabase(source).read("reading replayed rows", connection -> {
+            Array idArray = connection.createArrayOf("uuid", ids.toArray());
+            return channel.equals(Topics.COMMANDS) ? Sql.map(connection, commands, UUID.class, result, idArray)
+                    : Sql.map(connection, inbox, UUID.class, result, idArray, channel);
+        });
     }
 
     /** Finds the rows that stop their key. Takes no lock. */

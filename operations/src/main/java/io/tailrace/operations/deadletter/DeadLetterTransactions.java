@@ -178,7 +178,7 @@ final class DeadLetterTransactions {
         return letters.subList(0, rows);
     }
 
-    private static boolean isFenced(KafkaException error) {
+    static boolean isFenced(RuntimeException error) {
         return FailureKinds.hasCause(error, ProducerFencedException.class)
                 || FailureKinds.hasCause(error, InvalidProducerEpochException.class);
     }

@@ -43,20 +43,26 @@ final class EventReplay implements AutoCloseable {
         this.records = new DeadLetterActionRecords(config, request);
     }
 
-    ActionReport run(DeadLetterFilter filter, int batchRows) {
+    ActionReport run(DeadLetterFilter filter, int batchRows, Replay.Conditions conditions) {
         if (request.dryRun()) {
             return ActionReport.complete(
-                    request, read(filter).stream().map(this::evaluate).toList());
+                    request, read(filter, conditions).stream().map(this::evaluate).toList());
         }
         return new DeadLetterTransactions(config, channel, request, batchRows, restorer::replayBytes)
-                .run(() -> read(filter), this::planBatch);
+                .run(() -> read(filter, conditions), this::planBatch);
     }
 
-    private List<DeadLetter> read(DeadLetterFilter filter) {
-        DeadLetterReader.Snapshot letters = reader.snapshot(filter);
-        newer = new NewerEventCounter(config).count(letters.selected(), letters.letterIds());
-        restorer.lookUp(letters.selected());
-        return letters.selected();
+    private List<DeadLetter> read(DeadLetterFilter filter, Replay.Conditions conditions) {
+List<DeadLetter> selected;
+if (conditions.countsNewer()) {
+DeadLetterReader.Snapshot letters = reader.snapshot(filter);
+selected = conditions.select(letters.selected());
+newer = new NewerEventCounter(config).count(selected, letters.letterIds());
+} else {
+selected = conditions.select(reader.listWithoutPayloads(filter));
+}
+restorer.lookUp(selected);
+return selected;
     }
 
     private LetterResult evaluate(DeadLetter letter) {

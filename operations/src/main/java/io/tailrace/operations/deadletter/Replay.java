@@ -1,5 +1,7 @@
 package io.tailrace.operations.deadletter;
 
+import java.util.function.Predicate;
+import java.util.Map;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -42,6 +44,21 @@ public final class Replay {
         /** Creates a non-strict request. */
         public OperatorRequest(String id, String operator, boolean dryRun) {
             this(id, operator, dryRun, false);
+        }
+    }
+
+    /**
+     * What a step of a replay job adds to a filter.
+     *
+     * @param includes for events, tested after other operators are fenced
+     * @param countsNewer whether to count newer rows, which takes a scan; a strict replay needs it
+     * @param failures by letter id, the {@link DeadLetterRows.Result#failure} that a command must still have
+     */
+    record Conditions(Predicate<DeadLetter> includes, boolean countsNewer, Map<String, Long> failures) {
+        static final Conditions NONE = new Conditions(letter -> true, true, Map.of());
+
+        List<DeadLetter> select(List<DeadLetter> letters) {
+            return letters.stream().filter(includes).toList();
         }
     }
 

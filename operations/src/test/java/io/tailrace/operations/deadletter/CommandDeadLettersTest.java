@@ -169,7 +169,7 @@ class CommandDeadLettersTest {
             insertPending(GONE);
             return deadLetters.list(Topics.COMMANDS, rows);
         });
-        ActionReport report = racing.replay(deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL));
+        ActionReport report = racing.replay(deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL), Replay.Conditions.NONE);
         assertThat(texts(report)).isEqualTo(Map.of(GONE, "already-requeued"));
         assertThat(deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL)).hasSize(1);
     }
@@ -249,7 +249,7 @@ class CommandDeadLettersTest {
         CommandDeadLetters failing = new CommandDeadLetters(config, REQUEST, rows -> {
             throw new KafkaException("the broker is away");
         });
-        ActionReport report = failing.replay(letters);
+        ActionReport report = failing.replay(letters, Replay.Conditions.NONE);
         assertThat(report.completion()).isEqualTo(Completion.FAILED);
         assertThat(report.because()).isEqualTo("the broker is away");
         assertThat(outcomes(report)).isEqualTo(Map.of(DEAD, Outcome.REPLAYED));

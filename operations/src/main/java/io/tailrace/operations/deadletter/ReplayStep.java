@@ -1,0 +1,59 @@
+package io.tailrace.operations.deadletter;
+
+import java.util.TreeMap;
+import io.tailrace.broker.DeadLetterIds;
+import io.tailrace.broker.store.LaneKey;
+import java.util.stream.Collectors;
+import java.util.List;
+import java.util.NavigableMap;
+/**
+ * The current step of a replay job. Jobs go through the letters key by key.
+ *
+ * @param lastKey {@link #keyOf} the step's last letter
+ * @param lastLetter that letter's {@link PageCursor}
+ * @param isSubmitted false while some rows may not have been replayed
+ * @param rows the rows that have no result yet
+ */
+record ReplayStep(String lastKey, String lastLetter, boolean isSubmitted, List<Row> rows) {
+
+    static final int MAX_ROWS = DeadLetterTransactions.BATCH_ROWS;
+    static final ReplayStep NONE = new ReplayStep("", "", true, List.of());
+
+    /**
+     * A row as it was before the replay.
+     *
+     * @param laneHash the hash code of its {@link LaneKey#key}, which may be long
+     * @param failure see {@link DeadLetterRows.Result#failure}
+     * @param isReplayed false if the job does not know whether it replayed the row
+     */
+    record Row(String letterId, String source, int laneHash, long place, long failure, boolean isReplayed) {
+
+        String rowId() {
+            return DeadLetterIds.rowId(letterId);
+        }
+
+        Row replayed() {
+            return new Row(letterId, source, laneHash, place, failure, true);
+        }
+    }
+
+    static LaneKey laneOf(DeadLetter letter) {
+        return LaneKey.of(letter.channel(), letter.source(), letter.orderingKey().orElse(null), letter.rowId());
+    }
+
+    static String keyOf(DeadLetter letter) {
+        return letter.source() + "\n" + laneOf(letter).key();
+    }
+
+    /** Returns the letters that follow this step, key by key. */
+    List<DeadLetter> remainderOf(List<DeadLetter> sorted) {
+        NavigableMap<String, List<DeadLetter>> byKey =
+                sorted.stream().collect(Collectors.groupingBy(ReplayStep::keyOf, TreeMap::new, Collectors.toList()));
+        byKey.computeIfPresent(lastKey, (key, letters) -> PageCursor.parse(lastLetter).remainderOf(letters));
+        return byKey.tailMap(lastKey).values().stream().flatMap(List::stream).toList();
+    }
+
+    ReplayStep waitingFor(List<Row> open) {
+        return new ReplayStep(lastKey, lastLetter, true, open);
+    }
+}

@@ -1,0 +1,107 @@
+package io.tailrace.operations.deadletter;
+
+import java.time.Clock;
+import io.tailrace.contract.record.Bytes;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import io.tailrace.broker.TopicFollower;
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.contract.config.TailraceConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import java.util.HashMap;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import io.tailrace.broker.KafkaClients;
+import org.jspecify.annotations.Nullable;
+import io.tailrace.broker.AdminCalls;
+import java.util.Map;
+import java.util.Optional;
+/** Keeps replay jobs in the operations topic, under {@code replay/job/<id>} and {@code replay/step/<id>}. Thread-safe. */
+final class ReplayStore {
+
+    /** Longer than a writer's transaction may stay open. */
+    static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
+
+    private static final String JOB = "replay/job/";
+    private static final String STEP = "replay/step/";
+
+    private final TailraceConfig config;
+    private final String topic;
+    private final TopicFollower follower;
+    private final Map<String, byte[]> values = new HashMap<>();
+
+    ReplayStore(TailraceConfig config) {
+        this.config = config;
+        this.topic = config.topicNames().operations();
+        this.follower = new TopicFollower(config.kafka(), topic, Clock.systemUTC());
+    }
+
+    /** Reads the committed jobs, newest first. */
+    synchronized List<ReplayJob> jobs() {
+        follower.catchUp(READ_TIMEOUT, values::clear, record -> {
+            String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
+            if (key.startsWith(JOB) || key.startsWith(STEP)) {
+                values.compute(key, (any, before) -> record.value());
+            }
+        });
+        return values.entrySet().stream().filter(each -> each.getKey().startsWith(JOB))
+                .map(each -> ReplayCodec.job(each.getValue()))
+                .sorted(Comparator.comparing(ReplayJob::startedAt).reversed()).toList();
+    }
+
+    synchronized ReplayStep step(String id) {
+        jobs();
+        return Optional.ofNullable(values.get(STEP + id)).map(ReplayCodec::step).orElse(ReplayStep.NONE);
+    }
+
+    /** Fences the channel's previous writer, in any process. */
+    Writer takeOver(String channel) {
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.namespace().replayTransactionalId("job." + channel));
+        Writer writer = new Writer(KafkaClients.producer(settings));
+        try {
+            writer.producer.initTransactions();
+            return writer;
+        } catch (RuntimeException e) {
+            writer.close();
+            throw e;
+        }
+    }
+
+    /** The only writer of a channel's jobs. Its calls throw once it is fenced. Not thread-safe. */
+    final class Writer implements AutoCloseable {
+
+        private final KafkaProducer<byte[], byte[]> producer;
+
+        private Writer(KafkaProducer<byte[], byte[]> producer) {
+            this.producer = producer;
+        }
+
+        /** @param step null if it is unchanged */
+        void save(ReplayJob job, @Nullable ReplayStep step) {
+            producer.beginTransaction();
+            if (step != null) {
+                send(STEP + job.id(), ReplayCodec.encode(step));
+            }
+            send(JOB + job.id(), ReplayCodec.encode(job));
+            producer.commitTransaction();
+        }
+
+        void delete(ReplayJob job) {
+            producer.beginTransaction();
+            send(JOB + job.id(), null);
+            send(STEP + job.id(), null);
+            producer.commitTransaction();
+        }
+
+        private void send(String key, byte @Nullable [] value) {
+            AdminCalls.await(producer.send(new ProducerRecord<>(topic, 0, Bytes.utf8(key).array(), value)));
+        }
+
+        @Override
+        public void close() {
+            producer.close(Duration.ZERO);
+        }
+    }
+}
