@@ -5,6 +5,7 @@ import static j2html.TagCreator.text;
 import io.tailrace.console.data.Backend;
 import io.tailrace.console.pages.DeadLetterPages;
 import io.tailrace.console.pages.LogPage;
+import io.tailrace.console.pages.ReplayPages;
 import io.tailrace.console.web.Layout;
 import io.tailrace.console.web.Page;
 import io.tailrace.console.web.Request;
@@ -14,6 +15,7 @@ import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.command.CommandAdmin.ActionResult;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -71,6 +73,7 @@ public final class Console implements AutoCloseable {
 
     private void register(Routes routes) {
         DeadLetterPages.register(routes, backend);
+        ReplayPages.register(routes, backend);
         LogPage.register(routes, backend);
     }
 

@@ -30,6 +30,7 @@ import picocli.CommandLine.Parameters;
             DlqGroupsVerb.class,
             DlqShowVerb.class,
             DlqVerbs.ReplayVerb.class,
+            DlqReplaysVerb.class,
             DlqVerbs.SkipVerb.class,
             DlqVerbs.DiscardVerb.class
         })
@@ -69,11 +70,17 @@ public final class DlqVerbs extends Verb.Group {
                 description = "Keep a dead letter if newer rows of its key have been delivered or run.")
         private boolean strict;
 
+        @Option(
+                names = "--steps",
+                description =
+                        "Replay 1, 10, 100, then all. Wait for each step's results, and halt if a row fails again.")
+        private boolean steps;
+
         @Mixin
         private final OperatorOptions operator = new OperatorOptions();
 
         @Override
-        public Integer call() {
+        public Integer call() throws InterruptedException {
             DeadLetterFilter requested = selection.selection();
             if (selection.isUnfiltered() && !all && !dryRun) {
                 throw new UsageError(
@@ -87,6 +94,9 @@ public final class DlqVerbs extends Verb.Group {
             DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
             Replay.OperatorRequest request =
                     new Replay.OperatorRequest(UUID.randomUUID().toString(), operator.by, dryRun, strict);
+            if (steps) {
+                return DlqReplaysVerb.replayInSteps(loadedConfig, channels, selected, request, output);
+            }
             return applyToChannels(
                     loadedConfig,
                     channels,

@@ -1,14 +1,10 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.contract.name.TableNames;
-import io.tailrace.postgres.Sql;
-import java.sql.Connection;
-import java.sql.SQLException;
-import io.tailrace.operations.OperatorDatabase;
-import org.jspecify.annotations.Nullable;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.SyncProducer;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.deadletter.DeadLetterTransactions.PlannedWrite;
@@ -18,6 +14,9 @@ import io.tailrace.operations.deadletter.Replay.LetterResult;
 import io.tailrace.operations.deadletter.Replay.NewerCount;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -30,6 +29,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Replays, skips and discards the dead letters of commands in one source. The command's row determines the outcome, not
@@ -108,7 +108,8 @@ final class CommandDeadLetters {
     }
 
     ActionReport replay(List<DeadLetter> letters, Replay.Conditions conditions) {
-Function<List<DeadLetter>, List<LetterResult>> plan = batch -> conditions.countsNewer() ? countNewer(evaluate(batch)) : evaluate(batch);
+        Function<List<DeadLetter>, List<LetterResult>> plan =
+                batch -> conditions.countsNewer() ? countNewer(evaluate(batch)) : evaluate(batch);
         if (request.dryRun()) {
             return ActionReport.complete(request, plan.apply(letters));
         }
@@ -121,12 +122,14 @@ Function<List<DeadLetter>, List<LetterResult>> plan = batch -> conditions.counts
                 auditProducer.write(
                         toRequeue(evaluated).map(records::requeueAudit).toList());
                 new OperatorDatabase(config.source()).call("requeue_command", connection -> {
-for (LetterResult row : evaluated) {
-String id = row.letter().letterId();
-outcomes.put(id, requeue(connection, row, conditions.failures().get(id)));
-}
-return outcomes;
-});
+                    for (LetterResult row : evaluated) {
+                        String id = row.letter().letterId();
+                        outcomes.put(
+                                id,
+                                requeue(connection, row, conditions.failures().get(id)));
+                    }
+                    return outcomes;
+                });
             }
             return clearFinished(outcomes);
         } catch (KafkaException | OperationFailedException e) {
@@ -257,17 +260,21 @@ return outcomes;
         return evaluated.stream().filter(CommandDeadLetters::mayBeRequeued).map(LetterResult::letter);
     }
 
-    private LetterResult requeue(Connection connection, LetterResult evaluated, @Nullable Long failure) throws SQLException {
+    private LetterResult requeue(Connection connection, LetterResult evaluated, @Nullable Long failure)
+            throws SQLException {
         if (!mayBeRequeued(evaluated)) {
             return evaluated;
         }
         UUID id = evaluated.letter().uuid().orElseThrow();
-TableNames tables = config.source().tables();
-String function = tables.qualified("requeue_command");
-String conditional = REQUEUE_IF_UNCHANGED.formatted(function, DeadLetterRows.FAILURE, tables.qualified(tables.internalCommand()));
-String result = failure == null ? Sql.one(connection, "SELECT " + function + "(?)", row -> row.getString(1), id)
- : Sql.first(connection, conditional, row -> row.getString(1), failure, id).orElse("RUNNING");
-return switch (CommandAdmin.ActionResult.valueOf(result)) {
+        TableNames tables = config.source().tables();
+        String function = tables.qualified("requeue_command");
+        String conditional = REQUEUE_IF_UNCHANGED.formatted(
+                function, DeadLetterRows.FAILURE, tables.qualified(tables.internalCommand()));
+        String result = failure == null
+                ? Sql.one(connection, "SELECT " + function + "(?)", row -> row.getString(1), id)
+                : Sql.first(connection, conditional, row -> row.getString(1), failure, id)
+                        .orElse("RUNNING");
+        return switch (CommandAdmin.ActionResult.valueOf(result)) {
             case OK -> evaluated.withOutcome(Outcome.REPLAYED);
             case RUNNING -> evaluated.withOutcome(Outcome.RUNNING);
             case DUPLICATE -> evaluated.withOutcome(Outcome.DUPLICATE);

@@ -178,13 +178,19 @@ public final class DeadLetterAdmin {
     }
 
     ActionReport replay(String channel, DeadLetterFilter filter, OperatorRequest request, int batchRows) {
-return replay(channel, filter, request, batchRows, Replay.Conditions.NONE);
-}
+        return replay(channel, filter, request, batchRows, Replay.Conditions.NONE);
+    }
 
-ActionReport replay(String channel, DeadLetterFilter filter, OperatorRequest request, int batchRows, Replay.Conditions conditions) {
+    ActionReport replay(
+            String channel,
+            DeadLetterFilter filter,
+            OperatorRequest request,
+            int batchRows,
+            Replay.Conditions conditions) {
         if (channel.equals(Topics.COMMANDS)) {
             List<DeadLetter> letters = conditions.select(listWithoutPayloads(channel, filter));
- return CommandDeadLetters.bySource(config, reader(channel), request, letters, (source, own) -> source.replay(own, conditions));
+            return CommandDeadLetters.bySource(
+                    config, reader(channel), request, letters, (source, own) -> source.replay(own, conditions));
         }
         try (EventReplay replay = new EventReplay(config, reader(channel), request)) {
             return replay.run(filter, batchRows, conditions);

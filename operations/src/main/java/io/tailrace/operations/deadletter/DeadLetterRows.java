@@ -1,6 +1,5 @@
 package io.tailrace.operations.deadletter;
 
-import java.util.Collection;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
@@ -10,6 +9,7 @@ import io.tailrace.postgres.Sql;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -87,8 +87,10 @@ final class DeadLetterRows {
         Map<String, Result> results = new HashMap<>();
         for (TailraceConfig each : config.eachSource()) {
             Map<String, UUID> ids = new HashMap<>();
-            rows.stream().filter(row -> config.sources().size() == 1 || row.source().equals(each.ceSource()))
-                    .forEach(row -> OperatorDatabase.parseUuid(row.rowId()).ifPresent(id -> ids.put(row.letterId(), id)));
+            rows.stream()
+                    .filter(row -> config.sources().size() == 1 || row.source().equals(each.ceSource()))
+                    .forEach(row ->
+                            OperatorDatabase.parseUuid(row.rowId()).ifPresent(id -> ids.put(row.letterId(), id)));
             if (!ids.isEmpty() && !channel.equals(Topics.EVENTS)) {
                 Map<UUID, Result> found = results(each.source(), ids.values());
                 ids.forEach((letterId, id) -> results.put(letterId, found.getOrDefault(id, Result.MISSING)));
@@ -99,12 +101,15 @@ final class DeadLetterRows {
 
     private Map<UUID, Result> results(SourceConfig source, Collection<UUID> ids) {
         TableNames tables = source.tables();
-        String commands = "SELECT id, status, %s FROM %s WHERE id = ANY (?)".formatted(FAILURE, tables.qualified(tables.internalCommand()));
-        String inbox = "SELECT event_id, status, %s FROM %s WHERE event_id = ANY (?) AND subscription = ?".formatted(FAILURE, tables.qualified(TableNames.DELIVERY));
+        String commands = "SELECT id, status, %s FROM %s WHERE id = ANY (?)"
+                .formatted(FAILURE, tables.qualified(tables.internalCommand()));
+        String inbox = "SELECT event_id, status, %s FROM %s WHERE event_id = ANY (?) AND subscription = ?"
+                .formatted(FAILURE, tables.qualified(TableNames.DELIVERY));
         Sql.RowMapper<Result> result = row -> new Result(row.getString(2), row.getLong(3));
         return new OperatorDatabase(source).read("reading replayed rows", connection -> {
             Array idArray = connection.createArrayOf("uuid", ids.toArray());
-            return channel.equals(Topics.COMMANDS) ? Sql.map(connection, commands, UUID.class, result, idArray)
+            return channel.equals(Topics.COMMANDS)
+                    ? Sql.map(connection, commands, UUID.class, result, idArray)
                     : Sql.map(connection, inbox, UUID.class, result, idArray, channel);
         });
     }

@@ -46,23 +46,24 @@ final class EventReplay implements AutoCloseable {
     ActionReport run(DeadLetterFilter filter, int batchRows, Replay.Conditions conditions) {
         if (request.dryRun()) {
             return ActionReport.complete(
-                    request, read(filter, conditions).stream().map(this::evaluate).toList());
+                    request,
+                    read(filter, conditions).stream().map(this::evaluate).toList());
         }
         return new DeadLetterTransactions(config, channel, request, batchRows, restorer::replayBytes)
                 .run(() -> read(filter, conditions), this::planBatch);
     }
 
     private List<DeadLetter> read(DeadLetterFilter filter, Replay.Conditions conditions) {
-List<DeadLetter> selected;
-if (conditions.countsNewer()) {
-DeadLetterReader.Snapshot letters = reader.snapshot(filter);
-selected = conditions.select(letters.selected());
-newer = new NewerEventCounter(config).count(selected, letters.letterIds());
-} else {
-selected = conditions.select(reader.listWithoutPayloads(filter));
-}
-restorer.lookUp(selected);
-return selected;
+        List<DeadLetter> selected;
+        if (conditions.countsNewer()) {
+            DeadLetterReader.Snapshot letters = reader.snapshot(filter);
+            selected = conditions.select(letters.selected());
+            newer = new NewerEventCounter(config).count(selected, letters.letterIds());
+        } else {
+            selected = conditions.select(reader.listWithoutPayloads(filter));
+        }
+        restorer.lookUp(selected);
+        return selected;
     }
 
     private LetterResult evaluate(DeadLetter letter) {

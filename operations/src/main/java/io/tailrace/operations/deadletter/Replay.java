@@ -1,12 +1,12 @@
 package io.tailrace.operations.deadletter;
 
-import java.util.function.Predicate;
-import java.util.Map;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** The request and result types for replaying, skipping and discarding dead letters. */

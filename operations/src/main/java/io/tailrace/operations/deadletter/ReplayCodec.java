@@ -1,21 +1,22 @@
 package io.tailrace.operations.deadletter;
 
-import java.util.Collection;
-import io.tailrace.operations.TimeWindow;
-import java.util.stream.IntStream;
-import java.util.Set;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
-import io.tailrace.contract.record.Bytes;
-import java.util.function.Consumer;
-import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.broker.store.ByteReader;
-import java.util.List;
-import java.time.Instant;
 import io.tailrace.broker.store.ByteWriter;
-import java.util.Map;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.deadletter.Replay.OperatorRequest;
+import java.time.Instant;
+import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
 /** The stored form of replay jobs and their steps. Add fields only at the end, where older releases ignore them. */
 final class ReplayCodec {
 
@@ -30,8 +31,12 @@ final class ReplayCodec {
         Stream.of(request.why(), job.selection().encode(), job.startedAt(), job.updatedAt(), job.state(), job.detail())
                 .forEach(field -> out.writeString(field.toString()));
         ReplayJob.Progress rows = job.progress();
-        IntStream.of(rows.total(), rows.succeeded(), rows.cameBack(), rows.unconfirmed(), rows.waiting()).forEach(out::writeVarlong);
-        writeAll(out, rows.leftOut().entrySet(), each -> out.writeString(each.getKey()).writeVarlong(each.getValue()));
+        IntStream.of(rows.total(), rows.succeeded(), rows.cameBack(), rows.unconfirmed(), rows.waiting())
+                .forEach(out::writeVarlong);
+        writeAll(
+                out,
+                rows.leftOut().entrySet(),
+                each -> out.writeString(each.getKey()).writeVarlong(each.getValue()));
         writeAll(out, rows.cameBackIds(), out::writeString);
         writeAll(out, rows.waitingIds(), out::writeString);
         return out.toBytes().array();
@@ -41,10 +46,20 @@ final class ReplayCodec {
         ByteReader in = new ByteReader(Bytes.of(value)).readVersion(VERSION, "a replay");
         return new ReplayJob(
                 new OperatorRequest(in.readString(), in.readString(), false, in.readByte() == 1, in.readString()),
-                ReplaySelection.parse(in.readString()), Instant.parse(in.readString()), Instant.parse(in.readString()),
-                ReplayJob.State.valueOf(in.readString()), in.readString(),
-                new ReplayJob.Progress(in.readVarint(), in.readVarint(), in.readVarint(), in.readVarint(), in.readVarint(),
-                        readMap(in, in::readString, in::readVarint), readAll(in, in::readString), readAll(in, in::readString)));
+                ReplaySelection.parse(in.readString()),
+                Instant.parse(in.readString()),
+                Instant.parse(in.readString()),
+                ReplayJob.State.valueOf(in.readString()),
+                in.readString(),
+                new ReplayJob.Progress(
+                        in.readVarint(),
+                        in.readVarint(),
+                        in.readVarint(),
+                        in.readVarint(),
+                        in.readVarint(),
+                        readMap(in, in::readString, in::readVarint),
+                        readAll(in, in::readString),
+                        readAll(in, in::readString)));
     }
 
     static byte[] encode(ReplayStep step) {
@@ -60,12 +75,18 @@ final class ReplayCodec {
     static ReplayStep step(byte[] value) {
         ByteReader in = new ByteReader(Bytes.of(value)).readVersion(VERSION, "a replay step");
         Supplier<ReplayStep.Row> row = () -> new ReplayStep.Row(
-                in.readString(), in.readString(), (int) in.readLong(), in.readLong(), in.readLong(), in.readByte() == 1);
+                in.readString(),
+                in.readString(),
+                (int) in.readLong(),
+                in.readLong(),
+                in.readLong(),
+                in.readByte() == 1);
         return new ReplayStep(in.readString(), in.readString(), in.readByte() == 1, readAll(in, row));
     }
 
     static void writeFilter(ByteWriter out, DeadLetterFilter filter) {
-        Consumer<Optional<String>> optional = text -> out.writeNullableBytes(text.map(Bytes::utf8).orElse(null));
+        Consumer<Optional<String>> optional =
+                text -> out.writeNullableBytes(text.map(Bytes::utf8).orElse(null));
         writeAll(out, filter.rowIds(), out::writeString);
         List.of(filter.reason(), filter.name(), filter.orderingKey()).forEach(optional);
         writeAll(out, filter.sources(), out::writeString);
@@ -75,10 +96,18 @@ final class ReplayCodec {
     }
 
     static DeadLetterFilter readFilter(ByteReader in) {
-        Supplier<Optional<String>> optional = () -> Optional.ofNullable(in.readNullableBytes()).map(Bytes::utf8);
-        return new DeadLetterFilter(Set.copyOf(readAll(in, in::readString)), optional.get(), optional.get(), optional.get(),
-                Set.copyOf(readAll(in, in::readString)), in.readVarint(),
-                new TimeWindow(Instant.parse(in.readString()), Instant.parse(in.readString())), optional.get(), optional.get());
+        Supplier<Optional<String>> optional =
+                () -> Optional.ofNullable(in.readNullableBytes()).map(Bytes::utf8);
+        return new DeadLetterFilter(
+                Set.copyOf(readAll(in, in::readString)),
+                optional.get(),
+                optional.get(),
+                optional.get(),
+                Set.copyOf(readAll(in, in::readString)),
+                in.readVarint(),
+                new TimeWindow(Instant.parse(in.readString()), Instant.parse(in.readString())),
+                optional.get(),
+                optional.get());
     }
 
     static <T> void writeAll(ByteWriter out, Collection<T> items, Consumer<T> writer) {

@@ -1,37 +1,37 @@
 package io.tailrace.operations.deadletter;
 
-import java.util.Set;
-import java.time.Clock;
-import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.OffsetSpec;
-import io.tailrace.contract.record.RecordKind;
-import io.tailrace.contract.name.Topics;
-import java.util.stream.Stream;
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.TopicFollower;
+import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import java.time.Duration;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
-import io.tailrace.broker.store.ByteReader;
-import java.util.Optional;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import java.util.List;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.broker.KafkaHeaders;
-import java.util.function.Function;
-import io.tailrace.broker.TopicFollower;
-import io.tailrace.contract.config.TailraceConfig;
-import org.apache.kafka.clients.admin.Admin;
-import java.util.HashMap;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.AdminCalls;
-import java.util.Map;
-import java.util.HashSet;
-import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.deadletter.DeadLetterRows.Result;
 import io.tailrace.operations.deadletter.ReplayStep.Row;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * Finds out what became of the rows that a job replayed. For commands and subscriptions, the table says so. An event
@@ -39,7 +39,12 @@ import io.tailrace.operations.deadletter.ReplayStep.Row;
  */
 final class ReplayEvidence {
 
-    enum Finding { SUCCEEDED, CAME_BACK, UNCONFIRMED, WAITING }
+    enum Finding {
+        SUCCEEDED,
+        CAME_BACK,
+        UNCONFIRMED,
+        WAITING
+    }
 
     private final TailraceConfig config;
     private final DeadLetterAdmin admin;
@@ -55,7 +60,8 @@ final class ReplayEvidence {
         this.admin = admin;
         this.channel = job.channel();
         this.jobId = job.id();
-        this.changelog = new TopicFollower(config.kafka(), config.namespace().routerApplicationId() + "-parked-changelog", Clock.systemUTC());
+        this.changelog = new TopicFollower(
+                config.kafka(), config.namespace().routerApplicationId() + "-parked-changelog", Clock.systemUTC());
     }
 
     /** Names all rows of later checks. Call it before the first check. */
@@ -68,8 +74,11 @@ final class ReplayEvidence {
 
     /** Reads the state with which {@link #check} compares. */
     List<Row> before(List<DeadLetter> letters) {
-        Map<String, Result> results = results(letters.stream().map(letter -> row(letter, Result.MISSING)).toList());
-        return letters.stream().map(letter -> row(letter, results.getOrDefault(letter.letterId(), Result.MISSING))).toList();
+        Map<String, Result> results = results(
+                letters.stream().map(letter -> row(letter, Result.MISSING)).toList());
+        return letters.stream()
+                .map(letter -> row(letter, results.getOrDefault(letter.letterId(), Result.MISSING)))
+                .toList();
     }
 
     private static Row row(DeadLetter letter, Result result) {
@@ -102,7 +111,8 @@ final class ReplayEvidence {
 
     private Map<String, List<DeadLetter>> lettersOf(List<Row> rows) {
         Set<String> ids = rows.stream().map(Row::rowId).collect(Collectors.toSet());
-        return admin.listWithoutPayloads(channel, DeadLetterFilter.ofRows(ids)).stream().collect(Collectors.groupingBy(DeadLetter::rowId));
+        return admin.listWithoutPayloads(channel, DeadLetterFilter.ofRows(ids)).stream()
+                .collect(Collectors.groupingBy(DeadLetter::rowId));
     }
 
     private boolean isFromJob(Headers headers) {
@@ -157,11 +167,13 @@ final class ReplayEvidence {
     private boolean hasUnreadReplay() {
         try (Admin kafka = KafkaClients.admin(config.kafka());
                 KafkaConsumer<byte[], byte[]> consumer = LaneChangelogReader.createConsumer(config.kafka())) {
-            List<TopicPartition> partitions = AdminCalls.listPartitions(kafka, List.of(config.topicNames().retry(channel)));
+            List<TopicPartition> partitions =
+                    AdminCalls.listPartitions(kafka, List.of(config.topicNames().retry(channel)));
             Map<TopicPartition, Long> ends = AdminCalls.listOffsets(kafka, partitions, OffsetSpec.latest());
             Map<TopicPartition, Long> starts = AdminCalls.listOffsets(kafka, partitions, OffsetSpec.earliest());
             AdminCalls.committedOffsets(kafka, config.namespace().routerApplicationId())
-                    .forEach((partition, read) -> starts.computeIfPresent(partition, (any, start) -> Math.max(start, read.offset())));
+                    .forEach((partition, read) ->
+                            starts.computeIfPresent(partition, (any, start) -> Math.max(start, read.offset())));
             consumer.assign(partitions);
             starts.forEach(consumer::seek);
             NewerEventCounter.Deadline deadline = new NewerEventCounter.Deadline(Duration.ofSeconds(10));

@@ -1,19 +1,26 @@
 package io.tailrace.operations.deadletter;
 
-import java.util.stream.Stream;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
-import java.util.TreeMap;
-import java.util.List;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
 /**
  * The stored state of a replay in steps.
  *
  * @param detail who stopped the job, or why it failed; may be empty
  */
-public record ReplayJob(OperatorRequest request, ReplaySelection selection, Instant startedAt, Instant updatedAt,
-        State state, String detail, Progress progress) {
+public record ReplayJob(
+        OperatorRequest request,
+        ReplaySelection selection,
+        Instant startedAt,
+        Instant updatedAt,
+        State state,
+        String detail,
+        Progress progress) {
 
     /** A job can be continued in each state except RUNNING and DONE. Stored by name. */
     public enum State {
@@ -45,8 +52,15 @@ public record ReplayJob(OperatorRequest request, ReplaySelection selection, Inst
      * @param cameBackIds some of the rows that came back, latest first
      * @param waitingIds some of the waiting rows
      */
-    public record Progress(int total, int succeeded, int cameBack, int unconfirmed, int waiting,
-            Map<String, Integer> leftOut, List<String> cameBackIds, List<String> waitingIds) {
+    public record Progress(
+            int total,
+            int succeeded,
+            int cameBack,
+            int unconfirmed,
+            int waiting,
+            Map<String, Integer> leftOut,
+            List<String> cameBackIds,
+            List<String> waitingIds) {
 
         private static final int MAX_IDS = 10;
 
@@ -73,8 +87,15 @@ public record ReplayJob(OperatorRequest request, ReplaySelection selection, Inst
 
         Progress plus(int successes, int unknown, List<ReplayStep.Row> failed, List<ReplayStep.Row> open) {
             Stream<String> failedIds = Stream.concat(failed.stream().map(ReplayStep.Row::rowId), cameBackIds.stream());
-            return new Progress(total, succeeded + successes, cameBack + failed.size(), unconfirmed + unknown, open.size(), leftOut,
-                    failedIds.limit(MAX_IDS).toList(), open.stream().map(ReplayStep.Row::rowId).limit(MAX_IDS).toList());
+            return new Progress(
+                    total,
+                    succeeded + successes,
+                    cameBack + failed.size(),
+                    unconfirmed + unknown,
+                    open.size(),
+                    leftOut,
+                    failedIds.limit(MAX_IDS).toList(),
+                    open.stream().map(ReplayStep.Row::rowId).limit(MAX_IDS).toList());
         }
     }
 

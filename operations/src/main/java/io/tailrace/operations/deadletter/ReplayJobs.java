@@ -1,21 +1,21 @@
 package io.tailrace.operations.deadletter;
 
-import java.time.Clock;
-import io.tailrace.operations.OperationFailedException;
-import io.tailrace.operations.deadletter.Replay.OperatorRequest;
-import java.time.Duration;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.UUID;
-import io.tailrace.operations.OperatorLog;
-import java.util.List;
-import org.apache.kafka.common.KafkaException;
-import java.util.function.Function;
-import io.tailrace.contract.config.TailraceConfig;
-import java.time.Instant;
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorLog;
+import io.tailrace.operations.deadletter.Replay.OperatorRequest;
+import io.tailrace.operations.deadletter.ReplayJob.State;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.tailrace.operations.deadletter.ReplayJob.State;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.apache.kafka.common.KafkaException;
 
 /**
  * Replays dead letters in the background, in steps of 1, 10, 100 and then 500 rows. A step follows when each row of the
@@ -56,7 +56,9 @@ public final class ReplayJobs implements AutoCloseable {
     public List<ReplayJob> list() {
         Instant silentSince = clock.instant().minus(MAX_SILENCE);
         return store.jobs().stream()
-                .map(job -> job.state() == State.RUNNING && job.updatedAt().isBefore(silentSince) ? job.in(State.INTERRUPTED, "", job.updatedAt()) : job)
+                .map(job -> job.state() == State.RUNNING && job.updatedAt().isBefore(silentSince)
+                        ? job.in(State.INTERRUPTED, "", job.updatedAt())
+                        : job)
                 .toList();
     }
 
@@ -82,8 +84,10 @@ public final class ReplayJobs implements AutoCloseable {
     public ReplayJob stop(String id, String operator) {
         ReplayJob job = change(get(id).channel(), State.STOPPED, "stopped by " + operator, jobs -> {
             ReplayJob found = find(jobs, id);
-            require(found.state() == State.RUNNING || found.state() == State.INTERRUPTED,
-                    "replay %s is not running; its state is %s".formatted(id, found.state().text()));
+            require(
+                    found.state() == State.RUNNING || found.state() == State.INTERRUPTED,
+                    "replay %s is not running; its state is %s"
+                            .formatted(id, found.state().text()));
             requireIdle(jobs.stream().filter(other -> !other.id().equals(id)).toList());
             return found;
         });
@@ -102,12 +106,14 @@ public final class ReplayJobs implements AutoCloseable {
             require(found.state().canContinue(), "replay " + id + " is done; start a new one");
             return found;
         });
-        log.record(operator, "dlq replays --continue", target(job), job.progress().summary(), "");
+        log.record(
+                operator, "dlq replays --continue", target(job), job.progress().summary(), "");
         return job;
     }
 
     /** @param choose returns the job to change, given the channel's jobs, or refuses */
-    private synchronized ReplayJob change(String channel, State state, String detail, Function<List<ReplayJob>, ReplayJob> choose) {
+    private synchronized ReplayJob change(
+            String channel, State state, String detail, Function<List<ReplayJob>, ReplayJob> choose) {
         require(config.channels().contains(channel), "channel " + channel + " is not in this configuration");
         // The first check keeps a refused request from fencing the running job.
         ReplayJob job = choose.apply(jobsOf(channel));
@@ -124,7 +130,10 @@ public final class ReplayJobs implements AutoCloseable {
                 throw refusal;
             }
             ReplayJob changed = job.in(state, detail, clock.instant());
-            jobs.stream().filter(old -> !old.id().equals(changed.id())).skip(JOBS_KEPT_PER_CHANNEL - 1).forEach(writer::delete);
+            jobs.stream()
+                    .filter(old -> !old.id().equals(changed.id()))
+                    .skip(JOBS_KEPT_PER_CHANNEL - 1)
+                    .forEach(writer::delete);
             writer.save(changed, null);
             if (state == State.RUNNING) {
                 launch(writer, job);
@@ -132,7 +141,9 @@ public final class ReplayJobs implements AutoCloseable {
             }
             return changed;
         } catch (KafkaException e) {
-            require(!DeadLetterTransactions.isFenced(e), "another operator has just changed a replay of " + channel + "; check the list of replays");
+            require(
+                    !DeadLetterTransactions.isFenced(e),
+                    "another operator has just changed a replay of " + channel + "; check the list of replays");
             throw e;
         } finally {
             if (!isLaunched) {
@@ -156,7 +167,12 @@ public final class ReplayJobs implements AutoCloseable {
 
     private void logEnd(ReplayJob job) {
         String result = job.state().text() + ": " + job.progress().summary();
-        log.record(job.request().operator(), "dlq replay --steps", target(job), result, job.request().why());
+        log.record(
+                job.request().operator(),
+                "dlq replay --steps",
+                target(job),
+                result,
+                job.request().why());
     }
 
     private List<ReplayJob> jobsOf(String channel) {
@@ -169,8 +185,9 @@ public final class ReplayJobs implements AutoCloseable {
 
     private static void requireIdle(List<ReplayJob> jobs) {
         running(jobs).ifPresent(job -> {
-            throw new OperationFailedException("replay %s of %s, started by %s, is already running; wait for it or stop it"
-                    .formatted(job.id(), job.channel(), job.request().operator()));
+            throw new OperationFailedException(
+                    "replay %s of %s, started by %s, is already running; wait for it or stop it"
+                            .formatted(job.id(), job.channel(), job.request().operator()));
         });
     }
 
@@ -181,8 +198,11 @@ public final class ReplayJobs implements AutoCloseable {
     }
 
     private static ReplayJob find(List<ReplayJob> jobs, String id) {
-        return jobs.stream().filter(job -> job.id().equals(id)).findFirst()
-                .orElseThrow(() -> new OperationFailedException("there is no replay " + id + "; 'tailrace dlq replays' lists them"));
+        return jobs.stream()
+                .filter(job -> job.id().equals(id))
+                .findFirst()
+                .orElseThrow(() -> new OperationFailedException(
+                        "there is no replay " + id + "; 'tailrace dlq replays' lists them"));
     }
 
     private static String target(ReplayJob job) {

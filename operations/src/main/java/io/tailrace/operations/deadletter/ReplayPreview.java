@@ -1,22 +1,22 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.operations.deadletter.Replay.Completion;
-import java.time.Clock;
 import io.tailrace.operations.OperationFailedException;
-import java.util.Set;
-import io.tailrace.operations.deadletter.Replay.Outcome;
-import java.util.Collections;
-import io.tailrace.operations.deadletter.Replay.OperatorRequest;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.List;
 import io.tailrace.operations.deadletter.Replay.ActionReport;
-import java.time.Instant;
-import java.util.HashMap;
+import io.tailrace.operations.deadletter.Replay.Completion;
 import io.tailrace.operations.deadletter.Replay.LetterResult;
-import java.util.Map;
-import java.util.HashSet;
 import io.tailrace.operations.deadletter.Replay.NewerCount;
+import io.tailrace.operations.deadletter.Replay.OperatorRequest;
+import io.tailrace.operations.deadletter.Replay.Outcome;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * What a replay would do now. Each selected letter is in one of the first four counts or in {@code leftOut}.
@@ -29,8 +29,16 @@ import io.tailrace.operations.deadletter.Replay.NewerCount;
  * @param overtaking replayable rows whose key has an older dead letter that stays
  * @param firstStep more than 1 if the first key has several letters
  */
-public record ReplayPreview(ReplaySelection selection, Instant takenAt, int inPlace, int late, int maybeLate, int finished,
-        Map<String, Integer> leftOut, int overtaking, int firstStep) {
+public record ReplayPreview(
+        ReplaySelection selection,
+        Instant takenAt,
+        int inPlace,
+        int late,
+        int maybeLate,
+        int finished,
+        Map<String, Integer> leftOut,
+        int overtaking,
+        int firstStep) {
 
     static ReplayPreview take(DeadLetterAdmin admin, String channel, DeadLetterFilter filter, Clock clock) {
         List<DeadLetter> all = admin.listWithoutPayloads(channel, DeadLetterFilter.ALL);
@@ -60,26 +68,38 @@ public record ReplayPreview(ReplaySelection selection, Instant takenAt, int inPl
             }
         }
         int inPlace = Collections.frequency(replayable.values(), NewerCount.NONE);
-        int late = (int) replayable.values().stream().filter(newer -> newer.rows() > 0).count();
-        List<DeadLetter> selected = report.rows().stream().map(LetterResult::letter).toList();
-        return new ReplayPreview(ReplaySelection.of(channel, filter, selected), clock.instant(), inPlace, late,
-                replayable.size() - inPlace - late, (int) report.count(Outcome.WOULD_CLEAR), leftOut, overtaking,
-                rowsByKey.isEmpty() ? 0 : Math.min(ReplayStep.MAX_ROWS, rowsByKey.firstEntry().getValue()));
+        int late = (int)
+                replayable.values().stream().filter(newer -> newer.rows() > 0).count();
+        List<DeadLetter> selected =
+                report.rows().stream().map(LetterResult::letter).toList();
+        return new ReplayPreview(
+                ReplaySelection.of(channel, filter, selected),
+                clock.instant(),
+                inPlace,
+                late,
+                replayable.size() - inPlace - late,
+                (int) report.count(Outcome.WOULD_CLEAR),
+                leftOut,
+                overtaking,
+                rowsByKey.isEmpty()
+                        ? 0
+                        : Math.min(ReplayStep.MAX_ROWS, rowsByKey.firstEntry().getValue()));
     }
 
     /** Omits the details of single rows, so that equal causes are counted together. */
     static String explain(LetterResult row) {
-        return row.outcome().text() + ": " + switch (row.outcome()) {
-            case ALREADY_REQUEUED -> "the command is already pending";
-            case RUNNING -> "the command is locked; replay it later";
-            case NOT_DEAD -> "the command has changed meanwhile";
-            case NOT_FOUND -> "the row is in no configured database";
-            case DUPLICATE -> "a pending command has the same dedup key; cancel that one first";
-            case PAYLOAD_OMITTED -> "the payload cannot be restored; 'dlq replay --dry-run' says why";
-            case STILL_TOO_LARGE -> "raise topics.max-message-bytes";
-            case NEWER_DELIVERED -> "newer rows of the key were or may have been delivered";
-            default -> row.because();
-        };
+        return row.outcome().text() + ": "
+                + switch (row.outcome()) {
+                    case ALREADY_REQUEUED -> "the command is already pending";
+                    case RUNNING -> "the command is locked; replay it later";
+                    case NOT_DEAD -> "the command has changed meanwhile";
+                    case NOT_FOUND -> "the row is in no configured database";
+                    case DUPLICATE -> "a pending command has the same dedup key; cancel that one first";
+                    case PAYLOAD_OMITTED -> "the payload cannot be restored; 'dlq replay --dry-run' says why";
+                    case STILL_TOO_LARGE -> "raise topics.max-message-bytes";
+                    case NEWER_DELIVERED -> "newer rows of the key were or may have been delivered";
+                    default -> row.because();
+                };
     }
 
     public boolean isEmpty() {

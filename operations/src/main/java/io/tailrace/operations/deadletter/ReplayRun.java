@@ -1,31 +1,31 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.operations.deadletter.Replay.Completion;
-import java.util.Objects;
-import java.time.Clock;
-import java.util.Set;
-import java.util.stream.Collectors;
-import io.tailrace.operations.OperationFailedException;
-import io.tailrace.operations.deadletter.Replay.Outcome;
-import java.util.concurrent.CountDownLatch;
-import org.slf4j.LoggerFactory;
-import io.tailrace.operations.deadletter.Replay.OperatorRequest;
-import java.util.concurrent.TimeUnit;
-import java.util.List;
-import org.slf4j.Logger;
-import org.apache.kafka.common.KafkaException;
-import java.util.function.Function;
-import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.contract.config.TailraceConfig;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.ArrayList;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.deadletter.Replay.ActionReport;
+import io.tailrace.operations.deadletter.Replay.Completion;
 import io.tailrace.operations.deadletter.Replay.LetterResult;
-import java.time.Duration;
-import java.util.Optional;
+import io.tailrace.operations.deadletter.Replay.OperatorRequest;
+import io.tailrace.operations.deadletter.Replay.Outcome;
 import io.tailrace.operations.deadletter.ReplayEvidence.Finding;
 import io.tailrace.operations.deadletter.ReplayJob.State;
 import io.tailrace.operations.deadletter.ReplayStep.Row;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.KafkaException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs a replay job until it ends, on one thread. Single use.
@@ -55,7 +55,13 @@ final class ReplayRun {
     /** The successes among this run's own steps. They determine the size of the next step. */
     private int proven;
 
-    ReplayRun(TailraceConfig config, DeadLetterAdmin admin, ReplayStore.Writer writer, ReplayJob job, ReplayStep step, Clock clock) {
+    ReplayRun(
+            TailraceConfig config,
+            DeadLetterAdmin admin,
+            ReplayStore.Writer writer,
+            ReplayJob job,
+            ReplayStep step,
+            Clock clock) {
         this.admin = admin;
         this.writer = writer;
         this.evidence = new ReplayEvidence(config, admin, job);
@@ -119,7 +125,8 @@ final class ReplayRun {
             List<DeadLetter> letters = nextStep(rest);
             rest = rest.subList(letters.size(), rest.size());
             DeadLetter last = letters.get(letters.size() - 1);
-            step = new ReplayStep(ReplayStep.keyOf(last), PageCursor.of(last).encode(), false, evidence.before(letters));
+            step = new ReplayStep(
+                    ReplayStep.keyOf(last), PageCursor.of(last).encode(), false, evidence.before(letters));
             job = job.with(job.progress().plus(0, 0, List.of(), step.rows()));
             save(State.RUNNING, "");
             submit(false);
@@ -155,15 +162,18 @@ final class ReplayRun {
     }
 
     private Set<String> replayable(List<DeadLetter> letters) {
-        OperatorRequest dryRun = new OperatorRequest(job.id(), "", true, job.request().strict());
+        OperatorRequest dryRun =
+                new OperatorRequest(job.id(), "", true, job.request().strict());
         return replay(DeadLetterFilter.of(letters), dryRun, Map.of()).rows().stream()
                 // A lock may be gone when the step is submitted.
                 .filter(row -> row.outcome() == Outcome.WOULD_REPLAY || row.outcome() == Outcome.RUNNING)
-                .map(row -> row.letter().letterId()).collect(Collectors.toSet());
+                .map(row -> row.letter().letterId())
+                .collect(Collectors.toSet());
     }
 
     private ActionReport replay(DeadLetterFilter filter, OperatorRequest request, Map<String, Long> failures) {
-        Replay.Conditions conditions = new Replay.Conditions(job.selection()::isBeforeCutoff, request.strict(), failures);
+        Replay.Conditions conditions =
+                new Replay.Conditions(job.selection()::isBeforeCutoff, request.strict(), failures);
         ActionReport report = admin.replay(job.channel(), filter, request, ReplayStep.MAX_ROWS, conditions);
         if (report.completion() == Completion.FAILED) {
             throw new OperationFailedException(report.because());
@@ -207,7 +217,8 @@ final class ReplayRun {
             }
             save(State.RUNNING, "");
         }
-        throw new OperationFailedException("another operator is changing the dead letters of " + job.channel() + "; continue the replay afterwards");
+        throw new OperationFailedException("another operator is changing the dead letters of " + job.channel()
+                + "; continue the replay afterwards");
     }
 
     /** Waits without a time limit for the step's results. Returns RUNNING if the next step may follow. */
@@ -231,7 +242,11 @@ final class ReplayRun {
     private void check() {
         Map<Finding, List<Row>> found = evidence.check(step.rows());
         Function<Finding, List<Row>> rows = finding -> found.getOrDefault(finding, List.of());
-        advance(rows.apply(Finding.SUCCEEDED).size(), rows.apply(Finding.UNCONFIRMED).size(), rows.apply(Finding.CAME_BACK), rows.apply(Finding.WAITING));
+        advance(
+                rows.apply(Finding.SUCCEEDED).size(),
+                rows.apply(Finding.UNCONFIRMED).size(),
+                rows.apply(Finding.CAME_BACK),
+                rows.apply(Finding.WAITING));
     }
 
     private void advance(int succeeded, int unconfirmed, List<Row> cameBack, List<Row> waiting) {

@@ -1,11 +1,12 @@
 package io.tailrace.operations.deadletter;
 
-import java.util.TreeMap;
 import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.broker.store.LaneKey;
-import java.util.stream.Collectors;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
 /**
  * The current step of a replay job. Jobs go through the letters key by key.
  *
@@ -38,7 +39,8 @@ record ReplayStep(String lastKey, String lastLetter, boolean isSubmitted, List<R
     }
 
     static LaneKey laneOf(DeadLetter letter) {
-        return LaneKey.of(letter.channel(), letter.source(), letter.orderingKey().orElse(null), letter.rowId());
+        return LaneKey.of(
+                letter.channel(), letter.source(), letter.orderingKey().orElse(null), letter.rowId());
     }
 
     static String keyOf(DeadLetter letter) {
@@ -49,7 +51,8 @@ record ReplayStep(String lastKey, String lastLetter, boolean isSubmitted, List<R
     List<DeadLetter> remainderOf(List<DeadLetter> sorted) {
         NavigableMap<String, List<DeadLetter>> byKey =
                 sorted.stream().collect(Collectors.groupingBy(ReplayStep::keyOf, TreeMap::new, Collectors.toList()));
-        byKey.computeIfPresent(lastKey, (key, letters) -> PageCursor.parse(lastLetter).remainderOf(letters));
+        byKey.computeIfPresent(
+                lastKey, (key, letters) -> PageCursor.parse(lastLetter).remainderOf(letters));
         return byKey.tailMap(lastKey).values().stream().flatMap(List::stream).toList();
     }
 

@@ -1,22 +1,23 @@
 package io.tailrace.operations.deadletter;
 
-import java.time.Clock;
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.TopicFollower;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
-import io.tailrace.broker.TopicFollower;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.contract.config.TailraceConfig;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import java.util.HashMap;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerConfig;
-import io.tailrace.broker.KafkaClients;
-import org.jspecify.annotations.Nullable;
-import io.tailrace.broker.AdminCalls;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
+
 /** Keeps replay jobs in the operations topic, under {@code replay/job/<id>} and {@code replay/step/<id>}. Thread-safe. */
 final class ReplayStore {
 
@@ -45,9 +46,11 @@ final class ReplayStore {
                 values.compute(key, (any, before) -> record.value());
             }
         });
-        return values.entrySet().stream().filter(each -> each.getKey().startsWith(JOB))
+        return values.entrySet().stream()
+                .filter(each -> each.getKey().startsWith(JOB))
                 .map(each -> ReplayCodec.job(each.getValue()))
-                .sorted(Comparator.comparing(ReplayJob::startedAt).reversed()).toList();
+                .sorted(Comparator.comparing(ReplayJob::startedAt).reversed())
+                .toList();
     }
 
     synchronized ReplayStep step(String id) {
@@ -58,7 +61,8 @@ final class ReplayStore {
     /** Fences the channel's previous writer, in any process. */
     Writer takeOver(String channel) {
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
-        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.namespace().replayTransactionalId("job." + channel));
+        settings.put(
+                ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.namespace().replayTransactionalId("job." + channel));
         Writer writer = new Writer(KafkaClients.producer(settings));
         try {
             writer.producer.initTransactions();
@@ -96,7 +100,8 @@ final class ReplayStore {
         }
 
         private void send(String key, byte @Nullable [] value) {
-            AdminCalls.await(producer.send(new ProducerRecord<>(topic, 0, Bytes.utf8(key).array(), value)));
+            AdminCalls.await(
+                    producer.send(new ProducerRecord<>(topic, 0, Bytes.utf8(key).array(), value)));
         }
 
         @Override

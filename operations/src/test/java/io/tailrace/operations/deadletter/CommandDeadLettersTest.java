@@ -169,7 +169,8 @@ class CommandDeadLettersTest {
             insertPending(GONE);
             return deadLetters.list(Topics.COMMANDS, rows);
         });
-        ActionReport report = racing.replay(deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL), Replay.Conditions.NONE);
+        ActionReport report =
+                racing.replay(deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL), Replay.Conditions.NONE);
         assertThat(texts(report)).isEqualTo(Map.of(GONE, "already-requeued"));
         assertThat(deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL)).hasSize(1);
     }
@@ -257,7 +258,9 @@ class CommandDeadLettersTest {
         assertThat(report.isDone()).isFalse();
         List<DeadLetter> gone =
                 letters.stream().filter(each -> each.rowId().equals(GONE)).toList();
-        assertThatThrownBy(() -> failing.replay(gone)).as("nothing was done").hasMessage("the broker is away");
+        assertThatThrownBy(() -> failing.replay(gone, Replay.Conditions.NONE))
+                .as("nothing was done")
+                .hasMessage("the broker is away");
     }
 
     @Test
