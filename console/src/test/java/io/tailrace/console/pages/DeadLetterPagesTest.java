@@ -1,0 +1,149 @@
+package io.tailrace.console.pages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.console.Console;
+import io.tailrace.console.ConsoleOptions;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Response;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.IntFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+class DeadLetterPagesTest {
+
+    private static final Instant START = Instant.parse("2020-01-01T00:00:00Z");
+    private static final Map<String, String> COOKIE = Map.of("cookie", "tailrace_token=" + new UUID(1, 2));
+
+    private TailraceConfig config;
+    private Console console;
+
+    @BeforeEach
+    void start(Stack stack) {
+        config = ConfigReader.readOrThrow(new ConfigTree(stack.postgres().port(), stack.namespace(), stack.bootstrapServers()).root());
+        console = new Console(config, new ConsoleOptions(false, false), Clock.systemUTC());
+        stack.createTopic("events.dlq", 1);
+    }
+
+    @AfterEach
+    void close() {
+        console.close();
+    }
+
+    @Test
+    void groupsSearchesAndPages(Stack stack) {
+        stack.createTopic("commands.dlq", 1);
+        write("events", 0, 60, n -> "order %s of u%s@example.org is unknown\nDetail: hidden".formatted(UUID.randomUUID(), n));
+        write("events", 60, 62, n -> "<b>Declined</b> \uD83D\uDCB3");
+        write("commands", 62, 63, n -> "timed out");
+
+        String groups = get("dead-letters");
+        assertThat(groups).containsSubsequence("63 dead letters", "60 rows", "2 rows", "&lt;b&gt;Declined", "\uD83D\uDCB3", "1 row")
+                .doesNotContain("<b>", "Detail");
+        String firstPage = follow(groups, "60 rows");
+        assertThat(rows(firstPage)).hasSize(50).startsWith(0);
+        assertThat(rows(follow(firstPage, "Next"))).hasSize(10).endsWith(59);
+        assertThat(rows(get("letters?text=dECLINED&page=9"))).containsExactly(60, 61);
+        assertThat(rows(get("letters?key=key-7&name=sales.*"))).containsExactly(7);
+        assertThat(rows(get("letters?since=2020-01-01T00:01:01Z&until=1h"))).containsExactly(61, 62);
+        assertThat(get("letters?text=hidden")).contains("No dead letters match");
+        assertThat(get("letters?key=@file")).contains("tailrace dlq list --key=@file");
+        assertThat(List.of("letters?page=0", "letters?channel=x", "letters?error=x", "log?since=x", "discard"))
+                .allMatch(address -> request(address).status() == 400);
+    }
+
+    @Test
+    void discardsOnlyWhatWasConfirmedAndLogsIt(Stack stack) {
+        List.of("operations", "events.retry").forEach(topic -> stack.createTopic(topic, 1));
+        write("events", 0, 1, n -> "failed");
+        write("events", 2, 3, n -> "failed");
+        String groups = get("dead-letters");
+        assertThat(groups).contains("At least 2 dead letters", "commands.dlq is missing");
+        String outdated = follow(groups, "Discard…");
+        write("events", 1, 2, n -> "failed");
+        write("events", 3, 4, n -> "failed");
+
+        String confirmation = get(submit("discard", outdated, "Nothing was changed"));
+        assertThat(confirmation).contains("Discard 3 dead letters");
+        submit("discard", confirmation, "3 cleared");
+        submit("discard", confirmation, "Nothing was changed");
+
+        String rest = get("letters");
+        assertThat(rows(rest)).containsExactly(3);
+        submit("skip", follow(rest, "Skip…"), "Row row-3 is unchanged");
+        assertThat(get("log")).containsSubsequence("dlq skip", "1 not-halted", "night-shift", "dlq discard", "3 cleared", "&lt;test&gt;");
+        assertThat(get("log?text=CLEARED")).contains("dlq discard").doesNotContain("dlq skip");
+    }
+
+    private Response request(String address) {
+        String[] parts = (address.replace("./", "") + "?").split("\\?", -1);
+        return console.handle(new Request("GET", parts[0], Request.decode(parts[1]), COOKIE, "viewer", Map.of()));
+    }
+
+    private String get(String address) {
+        return await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofMillis(1))
+                .until(() -> request(address).body(), page -> page.contains("aria-busy=\"false\""));
+    }
+
+    private String follow(String page, String caption) {
+        Pattern link = Pattern.compile("href=\"([^\"]*)\"[^>]*>" + caption);
+        return get(link.matcher(page).results().findFirst().orElseThrow().group(1).replace("&amp;", "&"));
+    }
+
+    /** Posts the page's form, and returns the next address. */
+    private String submit(String action, String page, String expectedNotice) {
+        Map<String, String> fields = Pattern.compile("type=\"hidden\" name=\"(\\w+)\" value=\"([^\"]*)\"").matcher(page).results()
+                .collect(Collectors.toMap(field -> field.group(1), field -> field.group(2)));
+        fields.put("why", "<test>");
+        Response response = console.handle(new Request("POST", action, fields, COOKIE, "night-shift", Map.of()));
+        assertThat(response.status()).as(response.body()).isEqualTo(303);
+        String next = response.headers().getOrDefault("Location", "");
+        assertThat(request(next).body()).contains(expectedNotice);
+        return next;
+    }
+
+    private static List<Integer> rows(String page) {
+        return Pattern.compile("<code>row-(\\d+)<").matcher(page).results().map(row -> Integer.valueOf(row.group(1))).toList();
+    }
+
+    /** Row n failed n seconds after {@link #START}. */
+    private void write(String channel, int from, int to, IntFunction<String> error) {
+        Map<String, Object> settings = Map.<String, Object>of("bootstrap.servers", config.kafka().bootstrapServers(), "max.in.flight.requests.per.connection", 1);
+        try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            for (int n = from; n < to; n++) {
+                var letter = new ProducerRecord<>(config.topicNames().deadLetters(channel), "row-" + n, "{}");
+                Map.of(
+                                HeaderName.CE_TYPE, "sales.order-placed",
+                                HeaderName.CE_SOURCE, config.ceSource(),
+                                HeaderName.CE_PARTITIONKEY, "key-" + n,
+                                HeaderName.SEQ, "1:" + n,
+                                HeaderName.REASON, "no-route",
+                                HeaderName.FAILED_AT, Long.toString(START.plusSeconds(n).toEpochMilli()),
+                                HeaderName.ERROR_MESSAGE, error.apply(n))
+                        .forEach((name, value) -> letter.headers().add(name.key(), Bytes.utf8(value).array()));
+                var unused = producer.send(letter);
+            }
+        }
+    }
+}
