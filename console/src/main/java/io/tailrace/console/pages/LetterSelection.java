@@ -8,6 +8,7 @@ import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -33,9 +34,9 @@ record LetterSelection(
     }
 
     List<DeadLetter> letters() {
-        return catalogs.stream()
-                .flatMap(catalog -> catalog.list(filter).stream())
-                .toList();
+        List<DeadLetter> letters = new ArrayList<>();
+        catalogs.forEach(catalog -> letters.addAll(catalog.list(filter)));
+        return letters;
     }
 
     List<Group> groups() {

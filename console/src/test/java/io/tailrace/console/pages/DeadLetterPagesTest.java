@@ -41,7 +41,8 @@ class DeadLetterPagesTest {
 
     @BeforeEach
     void start(Stack stack) {
-        config = ConfigReader.readOrThrow(new ConfigTree(stack.postgres().port(), stack.namespace(), stack.bootstrapServers()).root());
+        config = ConfigReader.readOrThrow(
+                new ConfigTree(stack.postgres().port(), stack.namespace(), stack.bootstrapServers()).root());
         console = new Console(config, new ConsoleOptions(false, false), Clock.systemUTC());
         stack.createTopic("events.dlq", 1);
     }
@@ -54,12 +55,18 @@ class DeadLetterPagesTest {
     @Test
     void groupsSearchesAndPages(Stack stack) {
         stack.createTopic("commands.dlq", 1);
-        write("events", 0, 60, n -> "order %s of u%s@example.org is unknown\nDetail: hidden".formatted(UUID.randomUUID(), n));
+        write(
+                "events",
+                0,
+                60,
+                n -> "order %s of u%s@example.org is unknown\nDetail: hidden".formatted(UUID.randomUUID(), n));
         write("events", 60, 62, n -> "<b>Declined</b> \uD83D\uDCB3");
         write("commands", 62, 63, n -> "timed out");
 
         String groups = get("dead-letters");
-        assertThat(groups).containsSubsequence("63 dead letters", "60 rows", "2 rows", "&lt;b&gt;Declined", "\uD83D\uDCB3", "1 row")
+        assertThat(groups)
+                .containsSubsequence(
+                        "63 dead letters", "60 rows", "2 rows", "&lt;b&gt;Declined", "\uD83D\uDCB3", "1 row")
                 .doesNotContain("<b>", "Detail");
         String firstPage = follow(groups, "60 rows");
         assertThat(rows(firstPage)).hasSize(50).startsWith(0);
@@ -92,7 +99,9 @@ class DeadLetterPagesTest {
         String rest = get("letters");
         assertThat(rows(rest)).containsExactly(3);
         submit("skip", follow(rest, "Skip…"), "Row row-3 is unchanged");
-        assertThat(get("log")).containsSubsequence("dlq skip", "1 not-halted", "night-shift", "dlq discard", "3 cleared", "&lt;test&gt;");
+        assertThat(get("log"))
+                .containsSubsequence(
+                        "dlq skip", "1 not-halted", "night-shift", "dlq discard", "3 cleared", "&lt;test&gt;");
         assertThat(get("log?text=CLEARED")).contains("dlq discard").doesNotContain("dlq skip");
     }
 
@@ -102,18 +111,22 @@ class DeadLetterPagesTest {
     }
 
     private String get(String address) {
-        return await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofMillis(1))
+        return await().atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofMillis(1))
                 .until(() -> request(address).body(), page -> page.contains("aria-busy=\"false\""));
     }
 
     private String follow(String page, String caption) {
         Pattern link = Pattern.compile("href=\"([^\"]*)\"[^>]*>" + caption);
-        return get(link.matcher(page).results().findFirst().orElseThrow().group(1).replace("&amp;", "&"));
+        return get(
+                link.matcher(page).results().findFirst().orElseThrow().group(1).replace("&amp;", "&"));
     }
 
     /** Posts the page's form, and returns the next address. */
     private String submit(String action, String page, String expectedNotice) {
-        Map<String, String> fields = Pattern.compile("type=\"hidden\" name=\"(\\w+)\" value=\"([^\"]*)\"").matcher(page).results()
+        Map<String, String> fields = Pattern.compile("type=\"hidden\" name=\"(\\w+)\" value=\"([^\"]*)\"")
+                .matcher(page)
+                .results()
                 .collect(Collectors.toMap(field -> field.group(1), field -> field.group(2)));
         fields.put("why", "<test>");
         Response response = console.handle(new Request("POST", action, fields, COOKIE, "night-shift", Map.of()));
@@ -124,24 +137,37 @@ class DeadLetterPagesTest {
     }
 
     private static List<Integer> rows(String page) {
-        return Pattern.compile("<code>row-(\\d+)<").matcher(page).results().map(row -> Integer.valueOf(row.group(1))).toList();
+        return Pattern.compile("<code>row-(\\d+)<")
+                .matcher(page)
+                .results()
+                .map(row -> Integer.valueOf(row.group(1)))
+                .toList();
     }
 
     /** Row n failed n seconds after {@link #START}. */
     private void write(String channel, int from, int to, IntFunction<String> error) {
-        Map<String, Object> settings = Map.<String, Object>of("bootstrap.servers", config.kafka().bootstrapServers(), "max.in.flight.requests.per.connection", 1);
+        Map<String, Object> settings = Map.<String, Object>of(
+                "bootstrap.servers", config.kafka().bootstrapServers(), "max.in.flight.requests.per.connection", 1);
         try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
             for (int n = from; n < to; n++) {
                 var letter = new ProducerRecord<>(config.topicNames().deadLetters(channel), "row-" + n, "{}");
                 Map.of(
-                                HeaderName.CE_TYPE, "sales.order-placed",
-                                HeaderName.CE_SOURCE, config.ceSource(),
-                                HeaderName.CE_PARTITIONKEY, "key-" + n,
-                                HeaderName.SEQ, "1:" + n,
-                                HeaderName.REASON, "no-route",
-                                HeaderName.FAILED_AT, Long.toString(START.plusSeconds(n).toEpochMilli()),
-                                HeaderName.ERROR_MESSAGE, error.apply(n))
-                        .forEach((name, value) -> letter.headers().add(name.key(), Bytes.utf8(value).array()));
+                                HeaderName.CE_TYPE,
+                                "sales.order-placed",
+                                HeaderName.CE_SOURCE,
+                                config.ceSource(),
+                                HeaderName.CE_PARTITIONKEY,
+                                "key-" + n,
+                                HeaderName.SEQ,
+                                "1:" + n,
+                                HeaderName.REASON,
+                                "no-route",
+                                HeaderName.FAILED_AT,
+                                Long.toString(START.plusSeconds(n).toEpochMilli()),
+                                HeaderName.ERROR_MESSAGE,
+                                error.apply(n))
+                        .forEach((name, value) -> letter.headers()
+                                .add(name.key(), Bytes.utf8(value).array()));
                 var unused = producer.send(letter);
             }
         }

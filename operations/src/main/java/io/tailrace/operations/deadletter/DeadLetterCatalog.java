@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.RandomAccess;
-import java.util.stream.Stream;
 
 /** The dead letters of one channel at one time, with their headers parsed for fast filtering and grouping. Immutable. */
 public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements RandomAccess {
@@ -95,7 +94,7 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
 
     /** Returns the selected dead letters in replay order, without payloads and stack traces. */
     public List<DeadLetter> list(DeadLetterFilter filter) {
-        return select(filter).map(Entry::letter).toList();
+        return new DeadLetterCatalog(select(filter));
     }
 
     /** Groups the selected dead letters, largest group first. */
@@ -111,7 +110,12 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
                 .toList();
     }
 
-    private Stream<Entry> select(DeadLetterFilter filter) {
-        return entries.stream().filter(filter.fieldMatcher()).limit(filter.limit());
+    private List<Entry> select(DeadLetterFilter filter) {
+        return filter.equals(DeadLetterFilter.ALL)
+                ? entries
+                : entries.stream()
+                        .filter(filter.fieldMatcher())
+                        .limit(filter.limit())
+                        .toList();
     }
 }

@@ -130,12 +130,9 @@ public record DeadLetterFilter(
                         || (candidates.contains(letter.rowId()) && rowIds.contains(letter.letterId())))
                 && (sources.isEmpty() || sources.contains(letter.source()))
                 && (isAnyTime || failed.contains(letter.lastFailure()))
-                && reason.map(wanted -> wanted.equals(letter.reason())).orElse(true)
-                && nameParts.map(wanted -> matchesName(wanted, letter.name())).orElse(true)
-                && orderingKey
-                        .map(wanted ->
-                                letter.orderingKey().filter(wanted::equals).isPresent())
-                        .orElse(true)
+                && (reason.isEmpty() || reason.get().equals(letter.reason()))
+                && (nameParts.isEmpty() || matchesName(nameParts.get(), letter.name()))
+                && (orderingKey.isEmpty() || orderingKey.equals(letter.orderingKey()))
                 && (part.isEmpty() || letter.searchText().contains(part))
                 && (error.isEmpty() || error.get().equals(letter.errorId()));
     }
