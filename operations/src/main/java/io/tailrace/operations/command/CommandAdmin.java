@@ -45,18 +45,21 @@ public final class CommandAdmin {
                     .toList()));
 
     /** A row without a place counts as last in its key, because its place will be higher than all existing ones. */
-    private static final String COUNTS = """
-            SELECT count(*) FILTER (WHERE state IN ('due', 'scheduled', 'blocked')), count(*) FILTER (WHERE state = 'due'),
-                count(*) FILTER (WHERE state = 'scheduled'), count(*) FILTER (WHERE state = 'blocked'),
-                count(*) FILTER (WHERE state = 'COMPLETED'), count(*) FILTER (WHERE state = 'DEAD'),
-                count(*) FILTER (WHERE state = 'CANCELLED')
-            FROM (SELECT CASE
+    private static final String STATE = """
+            CASE
                 WHEN c.status <> 'PENDING' THEN c.status
                 WHEN c.hold IS NULL AND greatest(c.run_at, c.not_before) > clock_timestamp() THEN 'scheduled'
                 WHEN c.hold IS NOT NULL OR %2$s OR EXISTS (SELECT FROM %1$s w
                     WHERE w.ordering_key = c.ordering_key AND w.place < coalesce(c.place, 9223372036854775807) AND w.id <> c.id
                         AND w.place IS NOT NULL AND w.status IN ('PENDING', 'DEAD') AND (w.status = 'PENDING' OR w.halts)) THEN 'blocked'
-                ELSE 'due' END AS state
+                ELSE 'due' END""";
+
+    private static final String COUNTS = """
+            SELECT count(*) FILTER (WHERE state IN ('due', 'scheduled', 'blocked')), count(*) FILTER (WHERE state = 'due'),
+                count(*) FILTER (WHERE state = 'scheduled'), count(*) FILTER (WHERE state = 'blocked'),
+                count(*) FILTER (WHERE state = 'COMPLETED'), count(*) FILTER (WHERE state = 'DEAD'),
+                count(*) FILTER (WHERE state = 'CANCELLED')
+            FROM (SELECT %2$s AS state
                 FROM %1$s c WHERE command_name LIKE ?) AS states""";
 
     /** A row gets its {@code hold} only when an executor receives it. */
@@ -151,13 +154,19 @@ public final class CommandAdmin {
                 row.getLong(5),
                 row.getLong(6),
                 row.getLong(7));
+        return database.call(
+                "counting commands",
+                connection -> Sql.one(
+                        connection, COUNTS.formatted(table, stateSql(connection, tables)), counts, likePattern(name)));
+    }
+
+    /** Returns an expression for the state of the command {@code c}. */
+    static String stateSql(Connection connection, TableNames tables) throws SQLException {
         String pauses = tables.qualified("pause");
-        return database.call("counting commands", connection -> {
-            // A role that may read only the commands can still count them.
-            boolean seesPauses = Sql.isTrue(connection, "SELECT has_table_privilege(?, 'SELECT')", pauses);
-            String sql = COUNTS.formatted(table, seesPauses ? IS_PAUSED.formatted(pauses) : "false");
-            return Sql.one(connection, sql, counts, likePattern(name));
-        });
+        // A role that may read only the commands can still count them.
+        boolean seesPauses = Sql.isTrue(connection, "SELECT has_table_privilege(?, 'SELECT')", pauses);
+        return STATE.formatted(
+                tables.qualified(tables.internalCommand()), seesPauses ? IS_PAUSED.formatted(pauses) : "false");
     }
 
     /** Returns the matching commands, newest first. */

@@ -17,19 +17,19 @@ import java.util.Optional;
  */
 public final class PauseAdmin {
 
-    private static final String COUNT_PAUSED_COMMANDS = "SELECT count(*) FROM %s c WHERE c.hold = p.name";
+    private static final String PAUSED_COMMANDS = "SELECT FROM %s c WHERE c.hold = p.name";
 
     /** The pause {@code *} counts all paused rows of the subscription, regardless of their name. */
-    private static final String COUNT_PAUSED_EVENTS =
-            "SELECT count(*) FROM %s d WHERE d.subscription = p.subscription AND d.hold IS NOT NULL AND p.name IN (d.hold, '*')";
+    private static final String PAUSED_EVENTS =
+            "SELECT FROM %s d WHERE d.subscription = p.subscription AND d.hold IS NOT NULL AND p.name IN (d.hold, '*')";
 
     private static final String LIST = """
             SELECT p.name, p.kind, p."by", p.note,
                 to_char(p.since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"') AS since,
-                (%s) AS held
+                (SELECT count(*) FROM (%s) AS waiting) AS held
             FROM %s p WHERE p.subscription = ? ORDER BY p.name""";
 
-    private final OperatorDatabase database;
+    private final SourceConfig source;
     private final TableNames tables;
     private final String subscription;
 
@@ -39,7 +39,7 @@ public final class PauseAdmin {
     }
 
     private PauseAdmin(SourceConfig source, String subscription) {
-        this.database = new OperatorDatabase(source);
+        this.source = source;
         this.tables = source.tables();
         this.subscription = subscription;
     }
@@ -62,11 +62,21 @@ public final class PauseAdmin {
 
     /** Returns all pauses, sorted by name. */
     public List<Pause> list() {
-        String countSql = isCommandChannel()
-                ? COUNT_PAUSED_COMMANDS.formatted(tables.qualified(tables.internalCommand()))
-                : COUNT_PAUSED_EVENTS.formatted(tables.qualified(TableNames.DELIVERY));
-        String sql = LIST.formatted(countSql, tables.qualified("pause"));
-        return database.list("listing pauses", sql, PauseAdmin::pause, subscription);
+        return list(new OperatorDatabase(source), "");
+    }
+
+    /** Like {@link #list()}, with the console's statement timeout. Counts at most {@code maxRows} for each pause. */
+    public List<Pause> listForConsole(int maxRows) {
+        // The order makes the planner use the index. With only a limit, it may scan the table for a rare name.
+        return list(OperatorDatabase.forConsole(source), " ORDER BY hold, place LIMIT " + maxRows);
+    }
+
+    private List<Pause> list(OperatorDatabase reader, String limit) {
+        String rows = isCommandChannel()
+                ? PAUSED_COMMANDS.formatted(tables.qualified(tables.internalCommand()))
+                : PAUSED_EVENTS.formatted(tables.qualified(TableNames.DELIVERY));
+        String sql = LIST.formatted(rows + limit, tables.qualified("pause"));
+        return reader.list("listing pauses", sql, PauseAdmin::pause, subscription);
     }
 
     /**
@@ -95,8 +105,8 @@ public final class PauseAdmin {
     }
 
     private boolean call(String operation, String function, Object... arguments) {
-        return database.call(
-                        operation, connection -> CommandAdmin.call(connection, tables.qualified(function), arguments))
+        return new OperatorDatabase(source)
+                .call(operation, connection -> CommandAdmin.call(connection, tables.qualified(function), arguments))
                 .equals("OK");
     }
 

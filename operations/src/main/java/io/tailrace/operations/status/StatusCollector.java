@@ -212,7 +212,11 @@ public final class StatusCollector {
 
         return new SourceStatus(
                 sourceConfig.source().name(),
-                queries.run(SLOT, sourceSkipReason, () -> slot(sourceConfig), Optional.empty()),
+                queries.run(
+                        SLOT,
+                        sourceSkipReason,
+                        () -> slot(sourceConfig, new OperatorDatabase(sourceConfig.source())),
+                        Optional.empty()),
                 queries.run(POSITION, kafkaSkipReason, () -> position(sourceConfig.slot()), Optional.empty()),
                 queries.run(
                         COMMANDS,
@@ -224,7 +228,8 @@ public final class StatusCollector {
                 queries.unknown);
     }
 
-    private static Optional<SlotState> slot(TailraceConfig sourceConfig) {
+    /** Reads the replication slot of a source; empty if it does not exist. */
+    public static Optional<SlotState> slot(TailraceConfig sourceConfig, OperatorDatabase database) {
         Sql.RowMapper<SlotState> state = row -> new SlotState(
                 row.getString(1),
                 row.getBoolean(2),
@@ -235,10 +240,9 @@ public final class StatusCollector {
                 Optional.ofNullable(row.getObject(7, Long.class)),
                 Optional.ofNullable(row.getString(8)).map(Boolean::valueOf));
 
-        return new OperatorDatabase(sourceConfig.source())
-                .call(
-                        "reading the replication slot",
-                        connection -> Sql.first(connection, SLOT_STATE, state, sourceConfig.slot()));
+        return database.call(
+                "reading the replication slot",
+                connection -> Sql.first(connection, SLOT_STATE, state, sourceConfig.slot()));
     }
 
     private static long dueCommands(SourceConfig source) {
@@ -284,7 +288,7 @@ public final class StatusCollector {
                 .toList();
     }
 
-    private Optional<Position> position(String slot) {
+    Optional<Position> position(String slot) {
         return new CompactedTopicReader(kafka, config.topicNames().positions())
                 .read(Bytes.utf8(slot), READ_TIMEOUT)
                 .map(live -> new Position(live.value().utf8(), clock.millis() - live.timestampMs()));
@@ -340,7 +344,7 @@ public final class StatusCollector {
     }
 
     /** Shortens Kafka's default timeouts, so that an outage does not delay the report by minutes. */
-    private static KafkaConfig withShortTimeouts(KafkaConfig kafka) {
+    static KafkaConfig withShortTimeouts(KafkaConfig kafka) {
         Map<String, String> properties = new HashMap<>(kafka.properties());
         properties.putIfAbsent("default.api.timeout.ms", "10000");
         properties.putIfAbsent("request.timeout.ms", "5000");

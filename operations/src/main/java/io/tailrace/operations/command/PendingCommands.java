@@ -1,0 +1,153 @@
+package io.tailrace.operations.command;
+
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.postgres.Sql;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Counts and lists the pending commands of one database. No index covers names or due times, so this class scans the
+ * table in short statements, last pages first, and stops at a time limit. A row that changes during the scan may be
+ * missed or counted twice. Thread-safe.
+ */
+public final class PendingCommands {
+
+    public static final int MAX_NAMES = 500;
+    public static final int MAX_ROWS = 50;
+
+    /** 8 MiB. */
+    private static final int PAGES_PER_STATEMENT = 1_024;
+
+    private static final String PAGES = "SELECT pg_relation_size(?::regclass) / current_setting('block_size')::bigint";
+
+    /** A running handler holds a lease or the row lock. A command is not due before its creation. */
+    private static final String RANGE = """
+            SELECT c.id, c.command_name, c.ordering_key, c.attempts,
+                least(greatest(c.run_at, c.not_before, c.created_at, 'epoch'), '9999-12-31Z') AS due_at,
+                CASE WHEN c.claimed_until > now()
+                    OR c.xmax IN (SELECT backend_xid FROM pg_stat_activity WHERE backend_xid IS NOT NULL) THEN 'running'
+                    ELSE %s END AS state
+            FROM %s c WHERE c.ctid > '(%s,0)' AND c.ctid < '(%s,0)' AND c.status = 'PENDING'""";
+
+    private static final String COUNT = """
+            SELECT command_name, state, count(*), min(due_at), clock_timestamp()
+            FROM (%s) AS pending GROUP BY 1, 2 LIMIT ?""";
+
+    private static final String LIST = """
+            SELECT id, ordering_key, state, due_at, attempts FROM (%s) AS pending
+            WHERE command_name = ? AND (? OR ordering_key = ?) AND (? OR state = ?) ORDER BY due_at, id LIMIT ?""";
+
+    private final SourceConfig source;
+    private final Duration timeLimit;
+
+    /** @param timeLimit a scan starts no further statement after this time */
+    public PendingCommands(SourceConfig source, Duration timeLimit) {
+        this.source = source;
+        this.timeLimit = timeLimit;
+    }
+
+    public enum State {
+        DUE,
+        RUNNING,
+        /** Waits for its due time or its next attempt. */
+        SCHEDULED,
+        /** Waits for an earlier command of its key, or for a paused name. */
+        BLOCKED;
+
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        public static State of(String text) {
+            return valueOf(text.toUpperCase(Locale.ROOT));
+        }
+    }
+
+    /** @param isComplete false if the scan stopped at the time limit or found more than {@link #MAX_NAMES} names */
+    public record Scan<T>(List<T> items, boolean isComplete) {}
+
+    /** @param lateness how long the oldest due command has been due; zero if none is due */
+    public record NameCounts(String name, Map<State, Long> counts, Duration lateness) {
+
+        public long count(State state) {
+            return counts.getOrDefault(state, 0L);
+        }
+
+        private NameCounts plus(NameCounts other) {
+            Map<State, Long> sums = new EnumMap<>(counts);
+            other.counts.forEach((state, count) -> sums.merge(state, count, Long::sum));
+            return new NameCounts(name, sums, Collections.max(List.of(lateness, other.lateness)));
+        }
+    }
+
+    /** @param dueAt at most the end of the year 9999 */
+    public record Pending(UUID id, Optional<String> key, State state, Instant dueAt, int attempts) {}
+
+    /** Returns the names that have pending commands, in alphabetical order. */
+    public Scan<NameCounts> countByName() {
+        Scan<NameCounts> ranges = scan(COUNT, PendingCommands::mapCounts, MAX_NAMES * State.values().length + 1);
+        Map<String, NameCounts> names = new TreeMap<>();
+        ranges.items().forEach(range -> names.merge(range.name(), range, NameCounts::plus));
+        return new Scan<>(
+                names.values().stream().limit(MAX_NAMES).toList(), ranges.isComplete() && names.size() <= MAX_NAMES);
+    }
+
+    /** Returns the {@link #MAX_ROWS} commands of an exact name that are due first. */
+    public Scan<Pending> list(String name, Optional<String> key, Optional<State> state) {
+        Sql.RowMapper<Pending> mapper = row -> new Pending(
+                row.getObject(1, UUID.class),
+                Optional.ofNullable(row.getString(2)),
+                State.of(row.getString(3)),
+                instant(row, 4),
+                row.getInt(5));
+        String stateText = state.map(State::text).orElse("");
+        Scan<Pending> ranges =
+                scan(LIST, mapper, name, key.isEmpty(), key.orElse(""), state.isEmpty(), stateText, MAX_ROWS);
+        Comparator<Pending> order = Comparator.comparing(Pending::dueAt).thenComparing(Pending::id);
+        return new Scan<>(ranges.items().stream().sorted(order).limit(MAX_ROWS).toList(), ranges.isComplete());
+    }
+
+    private <T> Scan<T> scan(String query, Sql.RowMapper<T> mapper, Object... parameters) {
+        String table = source.tables().qualified(source.tables().internalCommand());
+        return OperatorDatabase.forConsole(source).call("reading pending commands", connection -> {
+            String state = CommandAdmin.stateSql(connection, source.tables());
+            long end = Sql.one(connection, PAGES, row -> row.getLong(1), table);
+            long deadline = System.nanoTime() + timeLimit.toNanos();
+            List<T> found = new ArrayList<>();
+            do {
+                long start = Math.max(0, end - PAGES_PER_STATEMENT);
+                String range = RANGE.formatted(state, table, start, end);
+                found.addAll(Sql.list(connection, query.formatted(range), mapper, parameters));
+                end = start;
+            } while (end > 0 && System.nanoTime() - deadline < 0);
+            return new Scan<>(found, end == 0);
+        });
+    }
+
+    private static NameCounts mapCounts(ResultSet row) throws SQLException {
+        State state = State.of(row.getString(2));
+        Duration age = Duration.between(instant(row, 4), instant(row, 5));
+        return new NameCounts(
+                row.getString(1),
+                Map.of(state, row.getLong(3)),
+                state == State.DUE && !age.isNegative() ? age : Duration.ZERO);
+    }
+
+    private static Instant instant(ResultSet row, int column) throws SQLException {
+        return row.getObject(column, OffsetDateTime.class).toInstant();
+    }
+}
