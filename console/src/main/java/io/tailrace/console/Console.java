@@ -3,9 +3,12 @@ package io.tailrace.console;
 import static j2html.TagCreator.text;
 
 import io.tailrace.console.data.Backend;
+import io.tailrace.console.pages.CommandPages;
 import io.tailrace.console.pages.DeadLetterPages;
+import io.tailrace.console.pages.FlowPage;
 import io.tailrace.console.pages.LogPage;
 import io.tailrace.console.pages.ReplayPages;
+import io.tailrace.console.pages.NamesPage;
 import io.tailrace.console.web.Layout;
 import io.tailrace.console.web.Page;
 import io.tailrace.console.web.Request;
@@ -72,6 +75,9 @@ public final class Console implements AutoCloseable {
     }
 
     private void register(Routes routes) {
+        new FlowPage(backend).register(routes);
+        new CommandPages(backend).register(routes);
+        new NamesPage(backend).register(routes);
         DeadLetterPages.register(routes, backend);
         ReplayPages.register(routes, backend);
         LogPage.register(routes, backend);

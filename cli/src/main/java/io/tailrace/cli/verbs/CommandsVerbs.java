@@ -12,6 +12,7 @@ import io.tailrace.operations.command.CommandAdmin.ActionResult;
 import io.tailrace.operations.command.CommandAdmin.Filter;
 import io.tailrace.operations.command.CommandCounts;
 import io.tailrace.operations.command.CommandInfo.Status;
+import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.upkeep.CommandPurge;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -32,6 +33,7 @@ import picocli.CommandLine.Parameters;
         description = "Count, list, show and change commands.",
         subcommands = {
             CommandsVerbs.CountVerb.class,
+            CommandsVerbs.NamesVerb.class,
             CommandsVerbs.ListVerb.class,
             CommandsVerbs.ShowVerb.class,
             CommandsVerbs.CancelVerb.class,
@@ -71,6 +73,31 @@ public final class CommandsVerbs extends Verb.Group {
                     .with("dead", counts.dead())
                     .with("cancelled", counts.cancelled()));
             return ExitCodes.OK;
+        }
+    }
+
+    @Command(
+            name = "names",
+            description = "Count pending commands by name, and show how long the oldest due one has waited.",
+            footer = {"  tailrace commands names"})
+    static final class NamesVerb extends Verb.OnOneSource {
+
+        @Override
+        public Integer call() {
+            var scan = new PendingCommands(source(), Duration.ofMinutes(5)).countByName();
+            output.printList(scan.items().stream().map(NamesVerb::row).toList(), "no pending commands");
+            if (!scan.isComplete()) {
+                err().println("the list is incomplete: too many names or rows; use commands count --name");
+            }
+            return ExitCodes.OK;
+        }
+
+        private static OutputRow row(PendingCommands.NameCounts name) {
+            OutputRow row = new OutputRow().with("name", name.name());
+            for (PendingCommands.State state : PendingCommands.State.values()) {
+                row.with(state.text(), name.count(state));
+            }
+            return row.with("latenessMs", name.lateness().toMillis());
         }
     }
 

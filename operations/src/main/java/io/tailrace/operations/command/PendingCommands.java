@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Counts and lists the pending commands of one database. No index covers names or due times, so this class scans the
@@ -73,7 +74,11 @@ public final class PendingCommands {
         }
 
         public static State of(String text) {
-            return valueOf(text.toUpperCase(Locale.ROOT));
+            return Stream.of(values())
+                    .filter(state -> state.text().equals(text))
+                    .findAny()
+                    .orElseThrow(() ->
+                            new IllegalArgumentException("The state must be due, running, scheduled or blocked."));
         }
     }
 

@@ -3,11 +3,13 @@ package io.tailrace.operations.status;
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.OffsetMetadata;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperationFailedException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +28,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -52,7 +55,7 @@ public record KafkaProgress(
      */
     public record Group(int members, Map<TopicPartition, Long> offsets, long backlog, Duration oldest) {}
 
-    /** @throws KafkaException if Kafka is unreachable or refuses a call */
+    /** @throws OperationFailedException if Kafka is unreachable or refuses a call */
     public static KafkaProgress read(TailraceConfig config, Clock clock) {
         KafkaConfig kafka = StatusCollector.withShortTimeouts(config.kafka());
         Map<String, Object> settings = ClientSettings.consumer(kafka);
@@ -62,6 +65,8 @@ public record KafkaProgress(
         try (Admin admin = KafkaClients.admin(kafka);
                 KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
             return new Reader(config, admin, consumer, clock).read();
+        } catch (KafkaException e) {
+            throw new OperationFailedException(KafkaErrors.describe(e, kafka));
         }
     }
 

@@ -1,0 +1,266 @@
+package io.tailrace.console.pages;
+
+import static j2html.TagCreator.code;
+import static j2html.TagCreator.div;
+import static j2html.TagCreator.dl;
+import static j2html.TagCreator.each;
+import static j2html.TagCreator.h2;
+import static j2html.TagCreator.input;
+import static j2html.TagCreator.label;
+import static j2html.TagCreator.option;
+import static j2html.TagCreator.p;
+import static j2html.TagCreator.select;
+import static j2html.TagCreator.span;
+import static j2html.TagCreator.text;
+
+import io.tailrace.console.data.Backend;
+import io.tailrace.console.data.Snapshot;
+import io.tailrace.console.web.BadRequestException;
+import io.tailrace.console.web.Page;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Routes;
+import io.tailrace.console.web.Ui;
+import io.tailrace.console.web.Ui.Tone;
+import io.tailrace.console.web.Visit;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.OperatorLog;
+import io.tailrace.operations.command.CommandAdmin;
+import io.tailrace.operations.command.CommandInfo;
+import io.tailrace.operations.command.PendingCommands;
+import io.tailrace.operations.command.PendingCommands.NameCounts;
+import io.tailrace.operations.command.PendingCommands.Pending;
+import io.tailrace.operations.command.PendingCommands.Scan;
+import io.tailrace.operations.command.PendingCommands.State;
+import io.tailrace.operations.status.FlowReport;
+import j2html.tags.DomContent;
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/** Pending commands by name, the commands of one name, and the actions on one command. */
+public final class CommandPages {
+
+    private static final Duration SCAN_LIMIT = Duration.ofSeconds(3);
+
+    private final Backend backend;
+
+    public CommandPages(Backend backend) {
+        this.backend = backend;
+    }
+
+    public void register(Routes routes) {
+        routes.page("commands", visit -> visit.request().parameter("name").isPresent() ? list(visit) : names(visit));
+        routes.page("command", this::command);
+        routes.action("command-run-now", request -> change(request, "run-now", "is due now", CommandAdmin::runNow));
+        routes.action("command-cancel", request -> change(request, "cancel", "is cancelled", CommandAdmin::cancel));
+        routes.action("command-reschedule", request -> {
+            OffsetDateTime at = parseTime(request.required("at"));
+            return change(request, "reschedule", "is due at " + at, (admin, id) -> admin.reschedule(id, at));
+        });
+    }
+
+    static Snapshot<Scan<NameCounts>> counts(Backend backend, SourceConfig source) {
+        return backend.fromDatabase(
+                source, List.of("command names"), new PendingCommands(source, SCAN_LIMIT)::countByName);
+    }
+
+    static DomContent nameLink(SourceChoice source, String name) {
+        return Ui.link(name, "commands", source.with(Map.of("name", name)));
+    }
+
+    static DomContent partialNotice(SourceChoice source, Scan<?> scan) {
+        return scan.isComplete()
+                ? text("")
+                : Ui.notice(
+                        Tone.MUTED,
+                        text(
+                                "Some commands are left out: the table is too large for a short scan, or has too many names. For full counts, run "),
+                        code(Ui.commandLine(source.command("commands", "count"))));
+    }
+
+    private Page names(Visit visit) {
+        List<SourceChoice> sources = SourceChoice.all(backend);
+        return Page.live(
+                "Commands",
+                sources.get(0).command("commands", "names"),
+                p("A scheduled command waits for its time or its next attempt, a blocked one for its key or a paused name. Lateness is the wait of the oldest due command.")
+                        .withClass("muted"),
+                each(
+                        sources,
+                        source -> div(
+                                source.heading(),
+                                visit.show(counts(backend, source.config()), scan -> namesTable(source, scan)))));
+    }
+
+    private static DomContent namesTable(SourceChoice source, Scan<NameCounts> scan) {
+        return div(
+                partialNotice(source, scan),
+                Ui.table(
+                        List.of("Name", "Due", "Running", "Scheduled", "Blocked", "Lateness"),
+                        scan.items(),
+                        name -> nameCells(source, name),
+                        "No pending command was found."));
+    }
+
+    private static List<DomContent> nameCells(SourceChoice source, NameCounts name) {
+        List<DomContent> cells = new ArrayList<>(List.of(nameLink(source, name.name())));
+        for (State state : State.values()) {
+            Map<String, String> filter = source.with(Map.of("name", name.name(), "state", state.text()));
+            cells.add(name.count(state) == 0 ? text("0") : Ui.link(Ui.count(name.count(state)), "commands", filter));
+        }
+        String lateness = Ui.duration(name.lateness());
+        cells.add(name.lateness().compareTo(FlowReport.MAX_AGE) > 0 ? Ui.badge(Tone.WARN, lateness) : text(lateness));
+        return cells;
+    }
+
+    private Page list(Visit visit) {
+        Request request = visit.request();
+        SourceChoice source = SourceChoice.of(backend, request);
+        String name = request.required("name");
+        Optional<String> key = request.parameter("key");
+        Optional<State> state = request.parameter("state").map(State::of);
+        Snapshot<Scan<Pending>> rows = backend.fromDatabase(
+                source.config(),
+                List.of("commands", name, key, state),
+                () -> new PendingCommands(source.config(), SCAN_LIMIT).list(name, key, state));
+        List<String> command = source.command("commands", "list", "--status", "pending", "--name", name);
+        key.ifPresent(value -> command.addAll(List.of("--key", value)));
+        DomContent states = select(option("any").withValue(""))
+                .withName("state")
+                .with(Stream.of(State.values())
+                        .map(choice -> option(choice.text()).withCondSelected(state.equals(Optional.of(choice)))));
+        return Page.live(
+                "Commands: " + name + source.suffix(),
+                command,
+                Ui.filters(
+                        "commands",
+                        Ui.hidden(source.with(Map.of("name", name))),
+                        Ui.field(request, "Key", "key"),
+                        label(span("State"), states)),
+                visit.show(
+                        rows,
+                        scan -> div(
+                                        partialNotice(source, scan),
+                                        Ui.table(
+                                                List.of("Id", "Key", "State", "Due", "Failed attempts", "Actions"),
+                                                scan.items(),
+                                                row -> rowCells(visit, source, row),
+                                                "No pending command matches."))
+                                .condWith(
+                                        scan.items().size() == PendingCommands.MAX_ROWS,
+                                        p("Only the " + PendingCommands.MAX_ROWS + " that are due first are shown."))));
+    }
+
+    private static List<DomContent> rowCells(Visit visit, SourceChoice source, Pending row) {
+        Map<String, String> fields = source.with(listFilter(visit.request()));
+        fields.put("id", row.id().toString());
+        return List.of(
+                Ui.rowLink(row.id().toString()),
+                text(row.key().orElse("")),
+                text(row.state().text()),
+                Ui.time(row.dueAt()),
+                text(Ui.number(row.attempts())),
+                div().withClass("actions")
+                        .condWith(row.state() == State.SCHEDULED, visit.action("command-run-now", "Run now", fields))
+                        .condWith(!visit.readOnly(), Ui.link("Reschedule or cancel", "command", fields)));
+    }
+
+    /** Cancelling cannot be undone, so it has a page of its own that names the command. */
+    private Page command(Visit visit) {
+        SourceChoice source = SourceChoice.of(backend, visit.request());
+        UUID id = parseId(visit.request());
+        Snapshot<Optional<CommandInfo>> command = backend.fromDatabase(
+                source.config(),
+                List.of("command to change", id),
+                () -> CommandAdmin.forConsole(source.config()).find(id));
+        return Page.still(
+                "Change a command" + source.suffix(),
+                source.command("commands", "show", id.toString()),
+                visit.show(
+                        command,
+                        found -> found.map(row -> forms(visit, source, row))
+                                .orElse(p("There is no command " + id + "."))));
+    }
+
+    private static DomContent forms(Visit visit, SourceChoice source, CommandInfo row) {
+        Map<String, String> fields = source.with(listFilter(visit.request()));
+        fields.putAll(Map.of("id", row.id().toString(), "name", row.name()));
+        DomContent why = Ui.field(visit.request(), "Why", "why");
+        DomContent at = label(
+                span("Due time in UTC"),
+                input().withType("datetime-local").withName("at").isRequired());
+        return div(dl(
+                        Ui.fact("Id", Ui.rowLink(row.id().toString())),
+                        Ui.fact("Name", nameLink(source, row.name())),
+                        Ui.fact("Key", text(row.orderingKey().orElse(""))),
+                        Ui.fact("Status", text(row.status().text())),
+                        Ui.fact("Run at", text(row.timing().runAt()))))
+                .condWith(
+                        row.status() == CommandInfo.Status.PENDING && !visit.readOnly(),
+                        visit.action("command-run-now", "Run now", fields),
+                        h2("Reschedule"),
+                        p("Later commands of the same key do not wait for a command that is moved to the future."),
+                        visit.action("command-reschedule", "Reschedule", fields, at, why),
+                        h2("Cancel"),
+                        p("The command will never run. This cannot be undone."),
+                        visit.action("command-cancel", "Cancel command", fields, why));
+    }
+
+    private Routes.ActionResult change(
+            Request request,
+            String verb,
+            String effect,
+            BiFunction<CommandAdmin, UUID, CommandAdmin.ActionResult> action) {
+        SourceChoice source = SourceChoice.of(backend, request);
+        UUID id = parseId(request);
+        CommandAdmin.ActionResult result = action.apply(new CommandAdmin(source.config()), id);
+        new OperatorLog(backend.config())
+                .record(
+                        request.user(),
+                        "commands " + verb,
+                        id + source.suffix(),
+                        result.text(),
+                        request.parameter("why").orElse(""));
+        String outcome = switch (result) {
+            case OK -> effect;
+            case RUNNING -> "is running, so it was not changed";
+            case NOT_PENDING -> "is no longer pending, so it was not changed";
+            case NOT_FOUND -> "does not exist";
+            default -> "was not changed: " + result.text();
+        };
+        return new Routes.ActionResult(
+                Ui.address("commands", source.with(listFilter(request))), "Command " + id + " " + outcome + ".");
+    }
+
+    /** Forms carry the list's filter, so that an action returns to the same list. */
+    private static Map<String, String> listFilter(Request request) {
+        Map<String, String> filter = new HashMap<>(request.parameters());
+        filter.keySet().retainAll(Set.of("name", "key", "state"));
+        return filter;
+    }
+
+    private static UUID parseId(Request request) {
+        return OperatorDatabase.parseUuid(request.required("id"))
+                .orElseThrow(() -> new BadRequestException("A command id must be a UUID."));
+    }
+
+    private static OffsetDateTime parseTime(String time) {
+        try {
+            return LocalDateTime.parse(time).atOffset(ZoneOffset.UTC);
+        } catch (DateTimeParseException e) {
+            throw new BadRequestException("Write the due time in UTC, such as 2030-01-01T09:00.");
+        }
+    }
+}

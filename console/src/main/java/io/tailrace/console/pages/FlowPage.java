@@ -1,0 +1,261 @@
+package io.tailrace.console.pages;
+
+import static j2html.TagCreator.div;
+import static j2html.TagCreator.dl;
+import static j2html.TagCreator.h2;
+import static j2html.TagCreator.li;
+import static j2html.TagCreator.ol;
+import static j2html.TagCreator.p;
+import static j2html.TagCreator.text;
+
+import io.tailrace.console.data.Backend;
+import io.tailrace.console.data.Snapshot;
+import io.tailrace.console.web.Page;
+import io.tailrace.console.web.Routes;
+import io.tailrace.console.web.Ui;
+import io.tailrace.console.web.Ui.Tone;
+import io.tailrace.console.web.Visit;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.command.PauseAdmin;
+import io.tailrace.operations.command.PendingCommands;
+import io.tailrace.operations.command.PendingCommands.NameCounts;
+import io.tailrace.operations.command.PendingCommands.Scan;
+import io.tailrace.operations.status.FlowReport;
+import io.tailrace.operations.status.FlowReport.Stage;
+import io.tailrace.operations.status.FlowReport.State;
+import io.tailrace.operations.status.KafkaProgress;
+import io.tailrace.operations.status.StatusCollector;
+import io.tailrace.operations.status.StatusCollector.SlotState;
+import j2html.tags.DomContent;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** The home page: the state of each part, what needs an operator, and charts. Thread-safe. */
+public final class FlowPage {
+
+    /** Older progress says nothing about the present state or rate. */
+    private static final Duration MAX_SAMPLE_AGE = Snapshot.Pace.KAFKA.max().multipliedBy(3);
+
+    /** For each source and kind of finding. */
+    private static final int MAX_FINDINGS = 5;
+
+    private final Backend backend;
+    private final TailraceConfig config;
+    private final Chart rate = new Chart("Rate of capture", FlowPage::perSecond, MAX_SAMPLE_AGE);
+    private final Chart lag = new Chart("Lag in Kafka", FlowPage::seconds, MAX_SAMPLE_AGE);
+    private final Chart lateness = new Chart(
+            "Lateness of commands",
+            FlowPage::seconds,
+            Snapshot.Pace.DATABASE.max().plusMinutes(1));
+    private final AtomicReference<Optional<KafkaProgress>> previous = new AtomicReference<>(Optional.empty());
+
+    /** @param rates by stage name; empty without a recent earlier sample */
+    private record Sample(KafkaProgress progress, Map<String, Double> rates) {}
+
+    public FlowPage(Backend backend) {
+        this.backend = backend;
+        this.config = backend.config();
+    }
+
+    public void register(Routes routes) {
+        routes.page("", this::page);
+    }
+
+    private Page page(Visit visit) {
+        Instant now = backend.clock().instant();
+        Snapshot<Sample> kafka = backend.fromKafka(List.of("flow"), this::sample);
+        // Starts the read, which then runs while the page waits for the databases.
+        peek(kafka);
+        Map<String, Optional<SlotState>> slots = new HashMap<>();
+        for (TailraceConfig one : config.eachSource()) {
+            Snapshot<Optional<SlotState>> slot = backend.fromDatabase(
+                    one.source(),
+                    List.of("slot"),
+                    () -> StatusCollector.slot(one, OperatorDatabase.forConsole(one.source())));
+            current(visit, slot).ifPresent(found -> slots.put(one.source().name(), found));
+        }
+        Optional<Sample> sample = current(visit, kafka).filter(last -> isRecent(last.progress(), now));
+        FlowReport report = FlowReport.of(config, slots, sample.map(Sample::progress));
+        Map<String, Double> rates = sample.map(Sample::rates).orElse(Map.of());
+
+        List<DomContent> findings = new ArrayList<>();
+        report.culprits().stream().skip(1).map(FlowPage::cause).forEach(findings::add);
+        config.channels().forEach(channel -> addDeadLetters(visit, channel, findings));
+        SourceChoice.all(backend).forEach(source -> addPauses(visit, source, findings));
+        addLateCommands(visit, findings);
+        return Page.live(
+                "Flow",
+                List.of("status"),
+                headline(report),
+                ol().withClass("cards").with(report.stages().stream().map(stage -> card(stage, rates))),
+                div().condWith(!findings.isEmpty(), h2("Needs an operator")).with(findings),
+                h2("History"),
+                div(rate.render(now), lag.render(now), lateness.render(now)).withClass("cards"),
+                p("Rates and backlogs count Kafka offsets, which include transaction markers"
+                                + (config.sources().size() > 1 ? " and the rows of all sources" : "")
+                                + ". History is recorded while this page is open.")
+                        .withClass("muted"));
+    }
+
+    /** Unlike a count, a state from before a failed read would mislead. */
+    private static <T> Optional<T> current(Visit visit, Snapshot<T> snapshot) {
+        return visit.read(snapshot).filter(value -> peek(snapshot).error().isEmpty());
+    }
+
+    private static <T> Snapshot.State<T> peek(Snapshot<T> snapshot) {
+        return snapshot.get(System.nanoTime());
+    }
+
+    private static boolean isRecent(KafkaProgress progress, Instant now) {
+        return progress.at().plus(MAX_SAMPLE_AGE).isAfter(now);
+    }
+
+    private Sample sample() {
+        KafkaProgress progress = KafkaProgress.read(config, backend.clock());
+        Map<String, Double> rates = new LinkedHashMap<>();
+        previous.getAndSet(Optional.of(progress))
+                .filter(earlier -> isRecent(earlier, progress.at()))
+                .ifPresent(earlier -> {
+                    Iterator<Stage> before = stages(earlier).iterator();
+                    Duration elapsed = Duration.between(earlier.at(), progress.at());
+                    stages(progress).forEach(stage -> rates.put(stage.name(), stage.rateSince(before.next(), elapsed)));
+                    // The first stage is an engine.
+                    rate.add(progress.at(), rates.values().iterator().next());
+                });
+        lag.add(
+                progress.at(),
+                progress.groups().values().stream()
+                        .mapToDouble(group -> (double) group.oldest().toSeconds())
+                        .max()
+                        .orElse(0));
+        return new Sample(progress, rates);
+    }
+
+    private List<Stage> stages(KafkaProgress progress) {
+        return FlowReport.of(config, Map.of(), Optional.of(progress)).stages();
+    }
+
+    private static DomContent headline(FlowReport report) {
+        if (!report.culprits().isEmpty()) {
+            return cause(report.culprits().get(0));
+        }
+        return report.stages().stream().anyMatch(stage -> stage.state() == State.UNKNOWN)
+                ? Ui.notice(Tone.MUTED, text("The state of some parts is not known."))
+                : Ui.notice(Tone.GOOD, text("No part is stopped or behind."));
+    }
+
+    private static DomContent cause(Stage stage) {
+        return Ui.notice(tone(stage.state()), text(stage.cause()));
+    }
+
+    private static DomContent card(Stage stage, Map<String, Double> rates) {
+        Tone tone = tone(stage.state());
+        // An idle engine's age is that of its last heartbeat.
+        String bound = stage.backlog().isEmpty() ? "at most " : "";
+        return li(
+                        h2(
+                                text(stage.name() + " "),
+                                Ui.badge(tone, stage.state().text())),
+                        dl(
+                                        fact("Oldest", stage.oldest().map(age -> bound + Ui.duration(age))),
+                                        fact(
+                                                "Rate",
+                                                Optional.ofNullable(rates.get(stage.name()))
+                                                        .map(FlowPage::perSecond)))
+                                .condWith(
+                                        stage.backlog().isPresent(),
+                                        fact("Backlog", stage.backlog().map(Ui::count))))
+                .withClasses("card", tone.cssClass());
+    }
+
+    private static DomContent fact(String name, Optional<String> value) {
+        return Ui.fact(name, text(value.orElse("not known")));
+    }
+
+    private void addDeadLetters(Visit visit, String channel, List<DomContent> findings) {
+        int count = visit.read(backend.letters(channel)).map(List::size).orElse(0);
+        if (count > 0) {
+            String label = Ui.count(count) + (count == 1 ? " dead letter in " : " dead letters in ") + channel;
+            findings.add(Ui.notice(Tone.BAD, Ui.link(label, "dead-letters", Map.of("channel", channel))));
+        }
+    }
+
+    private void addPauses(Visit visit, SourceChoice source, List<DomContent> findings) {
+        List<DomContent> all = new ArrayList<>();
+        for (NamesPage.PausedName paused :
+                visit.read(NamesPage.pauses(backend, source.config())).orElse(List.of())) {
+            PauseAdmin.Pause pause = paused.pause();
+            String detail = " (%s%s) is %s, with %s waiting. %s"
+                    .formatted(
+                            paused.channel(),
+                            source.suffix(),
+                            pause.kind().text(),
+                            Ui.count(pause.rows()),
+                            paused.meaning());
+            all.add(Ui.notice(paused.tone(), Ui.link(pause.name(), "names", Map.of()), text(detail)));
+        }
+        addFirst(all, "names", findings);
+    }
+
+    private void addLateCommands(Visit visit, List<DomContent> findings) {
+        List<Instant> readTimes = new ArrayList<>();
+        long worstSeconds = 0;
+        for (SourceChoice source : SourceChoice.all(backend)) {
+            Snapshot<Scan<NameCounts>> counts = CommandPages.counts(backend, source.config());
+            Optional<Scan<NameCounts>> scan = visit.read(counts);
+            scan.flatMap(any -> peek(counts).readAt()).ifPresent(readTimes::add);
+            List<DomContent> late = new ArrayList<>();
+            for (NameCounts name : scan.map(Scan::items).orElse(List.of())) {
+                worstSeconds = Math.max(worstSeconds, name.lateness().toSeconds());
+                if (name.lateness().compareTo(FlowReport.MAX_AGE) > 0) {
+                    String detail = "%s is %s late, with %s due."
+                            .formatted(
+                                    source.suffix(),
+                                    Ui.duration(name.lateness()),
+                                    Ui.count(name.count(PendingCommands.State.DUE)));
+                    late.add(Ui.notice(Tone.WARN, CommandPages.nameLink(source, name.name()), text(detail)));
+                }
+            }
+            addFirst(late, "commands", findings);
+            scan.filter(found -> !found.isComplete())
+                    .ifPresent(found -> findings.add(CommandPages.partialNotice(source, found)));
+        }
+        if (!readTimes.isEmpty()) {
+            lateness.add(Collections.max(readTimes), (double) worstSeconds);
+        }
+    }
+
+    private static void addFirst(List<DomContent> all, String path, List<DomContent> findings) {
+        all.stream().limit(MAX_FINDINGS).forEach(findings::add);
+        if (all.size() > MAX_FINDINGS) {
+            findings.add(p(Ui.link("and " + (all.size() - MAX_FINDINGS) + " more", path, Map.of())));
+        }
+    }
+
+    private static Tone tone(State state) {
+        return switch (state) {
+            case RUNNING -> Tone.GOOD;
+            case UNUSED, UNKNOWN -> Tone.MUTED;
+            case AT_RISK, BEHIND -> Tone.WARN;
+            case STOPPED -> Tone.BAD;
+        };
+    }
+
+    private static String perSecond(double value) {
+        return value > 0 && value < 1 ? "under 1/s" : Ui.number(Math.round(value)) + "/s";
+    }
+
+    private static String seconds(double value) {
+        return Ui.duration(Duration.ofSeconds((long) value));
+    }
+}

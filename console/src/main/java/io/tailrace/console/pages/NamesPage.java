@@ -1,0 +1,147 @@
+package io.tailrace.console.pages;
+
+import static j2html.TagCreator.div;
+import static j2html.TagCreator.each;
+import static j2html.TagCreator.label;
+import static j2html.TagCreator.option;
+import static j2html.TagCreator.select;
+import static j2html.TagCreator.span;
+import static j2html.TagCreator.text;
+
+import io.tailrace.console.data.Backend;
+import io.tailrace.console.data.Snapshot;
+import io.tailrace.console.web.BadRequestException;
+import io.tailrace.console.web.Page;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Routes;
+import io.tailrace.console.web.Ui;
+import io.tailrace.console.web.Ui.Tone;
+import io.tailrace.console.web.Visit;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PauseKind;
+import io.tailrace.operations.OperatorLog;
+import io.tailrace.operations.command.PauseAdmin;
+import io.tailrace.operations.command.PauseAdmin.Pause;
+import io.tailrace.operations.status.FlowReport;
+import j2html.tags.DomContent;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/** The names that are paused, broken or without a handler, and the actions that pause and resume them. */
+public final class NamesPage {
+
+    private final Backend backend;
+
+    public NamesPage(Backend backend) {
+        this.backend = backend;
+    }
+
+    public void register(Routes routes) {
+        routes.page(
+                "names",
+                visit -> Page.live(
+                        "Names",
+                        SourceChoice.all(backend).get(0).command("commands", "paused"),
+                        each(SourceChoice.all(backend), source -> section(visit, source))));
+        routes.action("name-pause", request -> change(request, true));
+        routes.action("name-resume", request -> change(request, false));
+    }
+
+    record PausedName(String channel, Pause pause) {
+
+        Tone tone() {
+            return pause.kind() == PauseKind.PAUSED ? Tone.WARN : Tone.BAD;
+        }
+
+        String meaning() {
+            return switch (pause.kind()) {
+                case PAUSED -> "An operator must resume it.";
+                case BROKEN -> "A dependency is unavailable. The name resumes when a probe succeeds.";
+                case MISSING -> "No executor has an enabled handler for it. Deploy or enable one.";
+            };
+        }
+    }
+
+    static Snapshot<List<PausedName>> pauses(Backend backend, SourceConfig source) {
+        return backend.fromDatabase(
+                source,
+                List.of("pauses"),
+                () -> FlowReport.executorChannels(backend.config()).stream()
+                        .flatMap(channel -> admin(source, channel).listForConsole(Ui.MAX_COUNT + 1).stream()
+                                .map(pause -> new PausedName(channel, pause)))
+                        .toList());
+    }
+
+    private static PauseAdmin admin(SourceConfig source, String channel) {
+        return channel.equals(Topics.COMMANDS) ? new PauseAdmin(source) : PauseAdmin.ofEvents(source, channel);
+    }
+
+    private DomContent section(Visit visit, SourceChoice source) {
+        DomContent channels = select().withName("channel")
+                .with(FlowReport.executorChannels(backend.config()).stream().map(channel -> option(channel)));
+        DomContent pause = visit.action(
+                "name-pause",
+                "Pause",
+                source.with(Map.of()),
+                label(span("Channel"), channels),
+                Ui.field(visit.request(), "Name (* for a whole subscription)", "name"),
+                Ui.field(visit.request(), "Why", "why"));
+        return div(
+                source.heading(),
+                div(pause).withClass("filters"),
+                visit.show(
+                        pauses(backend, source.config()),
+                        all -> Ui.table(
+                                List.of("Name", "Channel", "State", "Waiting", "Since", "By", "Why"),
+                                all,
+                                paused -> cells(visit, source, paused),
+                                "No name is paused, broken or without a handler.")));
+    }
+
+    private static List<DomContent> cells(Visit visit, SourceChoice source, PausedName paused) {
+        Pause pause = paused.pause();
+        return List.of(
+                paused.channel().equals(Topics.COMMANDS)
+                        ? CommandPages.nameLink(source, pause.name())
+                        : text(pause.name()),
+                text(paused.channel()),
+                each(
+                        Ui.badge(paused.tone(), pause.kind().text()),
+                        div(paused.meaning()).withClass("muted"),
+                        visit.action(
+                                "name-resume",
+                                "Resume",
+                                source.with(Map.of("channel", paused.channel(), "name", pause.name())))),
+                text(Ui.count(pause.rows())),
+                Ui.time(Instant.parse(pause.since())),
+                text(pause.by().orElse("")),
+                text(pause.note().orElse("")));
+    }
+
+    private Routes.ActionResult change(Request request, boolean isPause) {
+        SourceChoice source = SourceChoice.of(backend, request);
+        String channel = request.required("channel");
+        String name = request.required("name");
+        String why = request.parameter("why").orElse("");
+        List<String> channels = FlowReport.executorChannels(backend.config());
+        if (!channels.contains(channel)) {
+            throw new BadRequestException("The field 'channel' must be one of " + channels + ".");
+        }
+        boolean isCommands = channel.equals(Topics.COMMANDS);
+        if (isPause && (name.endsWith(".*") || (isCommands && name.equals("*")))) {
+            throw new BadRequestException("A pattern would pause nothing. Enter an exact name.");
+        }
+        PauseAdmin admin = admin(source.config(), channel);
+        String target = (isCommands ? name : channel + " " + name) + source.suffix();
+        boolean isChanged = isPause ? admin.pause(name, request.user(), why) : admin.resume(name);
+        if (!isChanged) {
+            return new Routes.ActionResult("./names", target + (isPause ? " was already paused." : " was not paused."));
+        }
+        String action = (isCommands ? "commands" : "subscriptions") + (isPause ? " pause" : " resume");
+        String result = isPause ? "paused" : "resumed";
+        new OperatorLog(backend.config()).record(request.user(), action, target, result, why);
+        return new Routes.ActionResult("./names", target + " is " + result + ".");
+    }
+}
