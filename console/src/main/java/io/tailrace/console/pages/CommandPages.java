@@ -183,7 +183,7 @@ public final class CommandPages {
         UUID id = parseId(visit.request());
         Snapshot<Optional<CommandInfo>> command = backend.fromDatabase(
                 source.config(),
-                List.of("command to change", id),
+                List.<Object>of("command to change", id),
                 () -> CommandAdmin.forConsole(source.config()).find(id));
         return Page.still(
                 "Change a command" + source.suffix(),

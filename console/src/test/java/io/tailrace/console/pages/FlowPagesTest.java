@@ -1,0 +1,166 @@
+package io.tailrace.console.pages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.console.Console;
+import io.tailrace.console.ConsoleOptions;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Response;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.OperatorLog;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
+import io.tailrace.schema.Scope;
+import io.tailrace.testkit.MutableClock;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TcpProxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+class FlowPagesTest {
+
+    private static final String ID = "0190b7a0-0000-7000-8000-000000000001";
+    private static final String TOKEN = UUID.randomUUID().toString();
+    private static final ConsoleOptions WRITABLE = new ConsoleOptions(false, false);
+
+    @Test
+    void showsAndChangesOneSourceWhileAnotherIsDown(Stack stack) throws Exception {
+        try (TcpProxy down = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
+            down.refuse();
+            TailraceConfig config = config(
+                    stack,
+                    stack.bootstrapServers(),
+                    List.of(
+                            source(stack, "east", down.port()),
+                            source(stack, "west", stack.postgres().port())));
+            stack.createTopic("operations", 1);
+            try (Console console = new Console(config, WRITABLE, Clock.systemUTC())) {
+                shows(
+                        console,
+                        "",
+                        "",
+                        "Engine of west is not reading",
+                        "Router is not running",
+                        "Some data is missing",
+                        "&lt;b&gt;</a> in west is 3 h late, with 1 due",
+                        "<svg");
+                assertThat(send(console, "POST", "command-cancel", "id=" + ID).body())
+                        .contains("[east, west]");
+
+                String command = "source=west&name=<b>&id=" + ID;
+                assertThat(send(console, "POST", "command-reschedule", command + "&at=soon")
+                                .status())
+                        .isEqualTo(400);
+                send(console, "POST", "command-reschedule", command + "&at=2999-01-01T09:00");
+                shows(console, "commands", command, "2999-01-01 09:00:00 UTC", "Run now", "--source west");
+                send(console, "POST", "command-run-now", command);
+                send(console, "POST", "name-pause", command + "&channel=commands&why=maintenance");
+                shows(console, "commands", "", "state=blocked");
+                shows(console, "names", "", "maintenance", "An operator must resume it");
+                send(console, "POST", "name-resume", command + "&channel=commands");
+                send(console, "POST", "command-cancel", command);
+                shows(console, "command", command, "<dd>cancelled");
+            }
+            assertThat(new OperatorLog(config).latest())
+                    .extracting(OperatorLog.Entry::action)
+                    .containsExactly(
+                            "commands cancel",
+                            "commands resume",
+                            "commands pause",
+                            "commands run-now",
+                            "commands reschedule");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void showsWhatIsKnownWhileServersAreDown(Stack stack) throws Exception {
+        MutableClock clock = MutableClock.at(Instant.now());
+        try (TcpProxy kafka = TcpProxy.to("127.0.0.1", stack.postgres().port());
+                TcpProxy database = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
+            kafka.refuse();
+            TailraceConfig config =
+                    config(stack, "127.0.0.1:" + kafka.port(), List.of(source(stack, "west", database.port())));
+            try (Console console = new Console(config, WRITABLE, clock)) {
+                shows(console, "", "", "Kafka does not answer", "Engine is not reading", "is 3 h late");
+                database.refuse();
+                clock.advance(Duration.ofMinutes(1));
+                shows(console, "", "", "The state of some parts is not known", "is 3 h late");
+            }
+        }
+    }
+
+    @Test
+    void chartKeepsAnHourAndLeavesGaps() {
+        Chart chart = new Chart("Rate", String::valueOf, Duration.ofMinutes(10));
+        Instant now = Instant.EPOCH;
+        Map.of(61, 99, 60, 0, 54, 2, 0, 1)
+                .forEach((minutes, value) -> chart.add(now.minusSeconds(minutes * 60L), value));
+
+        assertThat(chart.render(now).render()).contains("\"M0 60h0L60 0M600 30h0\"", "Latest 1.0, peak 2.0");
+    }
+
+    private static Map<String, String> source(Stack stack, String name, int port) {
+        return Map.of(
+                "name",
+                name,
+                "host",
+                "127.0.0.1",
+                "port",
+                "" + port,
+                "database",
+                stack.database(),
+                "user",
+                "postgres",
+                "sslmode",
+                "disable");
+    }
+
+    /** Also creates the tables, with one late command. */
+    private static TailraceConfig config(Stack stack, String servers, List<Map<String, String>> sources)
+            throws SQLException {
+        TailraceConfig config = ConfigReader.readOrThrow(Map.<String, Object>of(
+                        "namespace",
+                        stack.namespace(),
+                        "sources",
+                        sources,
+                        "kafka",
+                        Map.of("bootstrap-servers", servers)))
+                .subscribing(List.of(new SubscriptionConfig("billing", List.of("*"))));
+        try (Connection connection = stack.connect()) {
+            Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Ownership.of(config.namespace(), "west"));
+        }
+        stack.execute("INSERT INTO tailrace.internal_command (id, command_name, run_at, created_at) VALUES ('" + ID
+                + "', '<b>', '-infinity', now() - interval '3 hours')");
+        return config;
+    }
+
+    private static void shows(Console console, String path, String query, String... texts) {
+        await().pollInterval(Duration.ofMillis(10))
+                .atMost(Duration.ofMinutes(1))
+                .untilAsserted(
+                        () -> assertThat(send(console, "GET", path, query).body())
+                                .contains(texts)
+                                .doesNotContain("<b>"));
+    }
+
+    private static Response send(Console console, String method, String path, String query) {
+        String token = "tailrace_token=" + TOKEN;
+        return console.handle(new Request(
+                method, path, Request.decode(query + "&" + token), Map.of("cookie", token), "ops", Map.of()));
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.tailrace.operations.status;
+
+import org.jspecify.annotations.NullMarked;
