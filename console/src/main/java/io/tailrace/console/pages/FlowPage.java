@@ -92,7 +92,8 @@ public final class FlowPage {
         report.culprits().stream().skip(1).map(FlowPage::cause).forEach(findings::add);
         config.channels().forEach(channel -> addDeadLetters(visit, channel, findings));
         SourceChoice.all(backend).forEach(source -> addPauses(visit, source, findings));
-        addLateCommands(visit, findings);
+        List<DomContent> notes = new ArrayList<>();
+        addLateCommands(visit, findings, notes);
         return Page.live(
                 "Flow",
                 List.of("status"),
@@ -101,6 +102,7 @@ public final class FlowPage {
                 div().condWith(!findings.isEmpty(), h2("Needs an operator")).with(findings),
                 h2("History"),
                 div(rate.render(now), lag.render(now), lateness.render(now)).withClass("cards"),
+                div().with(notes),
                 p("Rates and backlogs count Kafka offsets, which include transaction markers"
                                 + (config.sources().size() > 1 ? " and the rows of all sources" : "")
                                 + ". History is recorded while this page is open.")
@@ -207,7 +209,7 @@ public final class FlowPage {
         addFirst(all, "names", findings);
     }
 
-    private void addLateCommands(Visit visit, List<DomContent> findings) {
+    private void addLateCommands(Visit visit, List<DomContent> findings, List<DomContent> notes) {
         List<Instant> readTimes = new ArrayList<>();
         long worstSeconds = 0;
         for (SourceChoice source : SourceChoice.all(backend)) {
@@ -228,7 +230,7 @@ public final class FlowPage {
             }
             addFirst(late, "commands", findings);
             scan.filter(found -> !found.isComplete())
-                    .ifPresent(found -> findings.add(CommandPages.partialNotice(source, found)));
+                    .ifPresent(found -> notes.add(CommandPages.partialNotice(source, found)));
         }
         if (!readTimes.isEmpty()) {
             lateness.add(Collections.max(readTimes), (double) worstSeconds);

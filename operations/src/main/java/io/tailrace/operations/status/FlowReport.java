@@ -111,7 +111,7 @@ public record FlowReport(List<Stage> stages) {
         Optional<SlotState> slot = slots.get(source.name());
         Diagnosis found = slot == null ? new Diagnosis(State.UNKNOWN, "") : diagnose(slot, isBehind);
         // An engine can keep its slot active while it cannot write to Kafka.
-        State state = found.state() == State.RUNNING && kafka.isEmpty() ? State.UNKNOWN : found.state();
+        State state = found.state() == State.RUNNING && age.isEmpty() ? State.UNKNOWN : found.state();
         String name = "Engine" + suffix(config, source);
         return new Stage(
                 name,

@@ -9,6 +9,7 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.OperationFailedException;
 import java.time.Clock;
 import java.time.Duration;
@@ -27,6 +28,7 @@ import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -36,7 +38,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 /**
  * The progress of the engines, the router and the executors, as stored in Kafka.
  *
- * @param captureAges by source, the age of the last commit or heartbeat that the engine has read; absent before its first start
+ * @param captureAges by source, the age of the last commit or heartbeat that the engine has read; absent without a recent position
  * @param rawEnds the end offsets of the raw topics, which all engines share
  * @param groups by consumer group id
  */
@@ -45,6 +47,7 @@ public record KafkaProgress(
 
     private static final Pattern READ_UP_TO = Pattern.compile("\"readUpToMs\":(\\d+)");
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_POSITIONS = 20_000;
 
     /**
      * The progress of a consumer group.
@@ -91,20 +94,42 @@ public record KafkaProgress(
             return new KafkaProgress(at, captureAges(), rawEnds, groups);
         }
 
+        /** Reads only the stable tail, so that neither an open transaction nor a source without a position delays the report. */
         private Map<String, Duration> captureAges() {
             Map<String, Duration> ages = new HashMap<>();
-            if (partitions(config.topicNames().positions()).isEmpty()) {
+            TopicPartition partition = new TopicPartition(config.topicNames().positions(), 0);
+            if (partitions(partition.topic()).isEmpty()) {
                 return ages;
             }
-            for (TailraceConfig source : config.eachSource()) {
-                new StatusCollector(config, clock).position(source.slot()).ifPresent(position -> {
-                    Matcher time = READ_UP_TO.matcher(position.json());
-                    // A first position and one of release 0.1.0 have no commit time.
-                    long readMs = time.find() ? Long.parseLong(time.group(1)) : clock.millis() - position.ageMs();
-                    ages.put(source.source().name(), age(readMs));
-                });
+            Map<Bytes, String> sources = new HashMap<>();
+            config.eachSource()
+                    .forEach(one ->
+                            sources.put(Bytes.utf8(one.slot()), one.source().name()));
+            consumer.assign(Set.of(partition));
+            long end = consumer.endOffsets(Set.of(partition)).getOrDefault(partition, 0L);
+            long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
+            for (int tail = 20; tail <= MAX_POSITIONS && ages.size() < sources.size(); tail *= 10) {
+                consumer.seek(partition, Math.max(0, end - tail));
+                while (consumer.position(partition) < end) {
+                    for (var record : poll(deadline)) {
+                        String source = record.key() == null ? null : sources.get(Bytes.of(record.key()));
+                        if (source != null && record.value() != null) {
+                            Matcher time =
+                                    READ_UP_TO.matcher(Bytes.of(record.value()).utf8());
+                            // A first position and one of release 0.1.0 have no commit time.
+                            ages.put(source, age(time.find() ? Long.parseLong(time.group(1)) : record.timestamp()));
+                        }
+                    }
+                }
             }
             return ages;
+        }
+
+        private ConsumerRecords<byte[], byte[]> poll(long deadlineNanos) {
+            if (System.nanoTime() - deadlineNanos > 0) {
+                throw new TimeoutException("reading " + consumer.assignment() + " took too long");
+            }
+            return consumer.poll(Duration.ofMillis(50));
         }
 
         /** @param inputs partitions that count from their start if the group has no offset for them */
@@ -151,10 +176,7 @@ public record KafkaProgress(
                 if (open.isEmpty()) {
                     return first;
                 }
-                if (System.nanoTime() - deadline > 0) {
-                    throw new TimeoutException("no record arrived from " + open);
-                }
-                var records = consumer.poll(Duration.ofMillis(50));
+                var records = poll(deadline);
                 records.partitions()
                         .forEach(each -> first.put(each, records.records(each).get(0)));
             }

@@ -288,7 +288,7 @@ public final class StatusCollector {
                 .toList();
     }
 
-    Optional<Position> position(String slot) {
+    private Optional<Position> position(String slot) {
         return new CompactedTopicReader(kafka, config.topicNames().positions())
                 .read(Bytes.utf8(slot), READ_TIMEOUT)
                 .map(live -> new Position(live.value().utf8(), clock.millis() - live.timestampMs()));

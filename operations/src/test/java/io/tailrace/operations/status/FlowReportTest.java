@@ -7,6 +7,7 @@ import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.status.FlowReport.Stage;
 import io.tailrace.operations.status.StatusCollector.SlotState;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class FlowReportTest {
 
     @Test
-    void transactionMarkersAreNoBacklog(Stack stack) {
+    void ignoresMarkersAndOpenTransactions(Stack stack) {
         TailraceConfig config =
                 DeadLetterFixture.config(stack.namespace(), stack.bootstrapServers(), "127.0.0.1", 1, "shop");
         String topic = stack.createTopic(
@@ -39,6 +40,7 @@ class FlowReportTest {
         Clock clock = MutableClock.at(Instant.now());
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
         settings.put("transactional.id", stack.namespace());
+        settings.put("transaction.timeout.ms", 600_000);
         try (var producer = KafkaClients.producer(settings);
                 Admin admin = stack.admin()) {
             producer.initTransactions();
@@ -47,7 +49,18 @@ class FlowReportTest {
                 AdminCalls.await(producer.send(
                         new ProducerRecord<>(topic, 0, clock.millis() - ageMs, new byte[1], new byte[1])));
             }
+            String positions = stack.createTopic(
+                    config.topicNames().positions().substring(stack.namespace().length() + 1), 1);
+            var position = new ProducerRecord<>(
+                    positions,
+                    Bytes.utf8(config.slot()).array(),
+                    Bytes.utf8("{\"readUpToMs\":" + (clock.millis() - 7_000) + "}")
+                            .array());
+            AdminCalls.await(producer.send(position));
             producer.commitTransaction();
+            // Stays open, as after a crash of the engine.
+            producer.beginTransaction();
+            AdminCalls.await(producer.send(position));
             await().atMost(Duration.ofMinutes(1))
                     .untilAsserted(
                             () -> assertThat(router(config, clock).oldest()).contains(Duration.ofSeconds(9)));
@@ -60,6 +73,8 @@ class FlowReportTest {
                 stages.add(router(config, clock));
             }
 
+            assertThat(KafkaProgress.read(config, clock).captureAges()).containsEntry("shop", Duration.ofSeconds(7));
+            producer.abortTransaction();
             assertThat(stages.get(0).oldest()).contains(Duration.ofSeconds(5));
             assertThat(stages.get(1).backlog()).contains(0L);
             assertThat(stages.get(1).oldest()).contains(Duration.ZERO);
