@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -100,12 +101,22 @@ final class TopicScanner implements AutoCloseable {
             Map<TopicPartition, Long> ends,
             Duration timeout,
             Consumer<ConsumerRecord<byte[], byte[]>> reader) {
+        read(from, ends, timeout, () -> false, reader);
+    }
+
+    /** Like the other {@code read}, but ends early once {@code isDone} is true. */
+    void read(
+            Map<TopicPartition, Long> from,
+            Map<TopicPartition, Long> ends,
+            Duration timeout,
+            BooleanSupplier isDone,
+            Consumer<ConsumerRecord<byte[], byte[]>> reader) {
         consumer.assign(from.keySet());
         from.forEach(consumer::seek);
         Timer timer = Time.SYSTEM.timer(timeout);
         ends.forEach((partition, end) -> {
             // The position also advances past aborted records and markers, which poll does not return.
-            while (consumer.position(partition) < end) {
+            while (!isDone.getAsBoolean() && consumer.position(partition) < end) {
                 timer.update();
                 if (timer.isExpired()) {
                     throw new TimeoutException(

@@ -14,12 +14,14 @@ import io.tailrace.cli.verbs.ConsoleVerb;
 import io.tailrace.cli.verbs.DbVerbs;
 import io.tailrace.cli.verbs.DlqVerbs;
 import io.tailrace.cli.verbs.EngineVerbs;
+import io.tailrace.cli.verbs.KeysVerb;
 import io.tailrace.cli.verbs.LogVerb;
 import io.tailrace.cli.verbs.ProveVerbs;
 import io.tailrace.cli.verbs.RoutesVerbs;
 import io.tailrace.cli.verbs.RunVerb;
 import io.tailrace.cli.verbs.StatusVerb;
 import io.tailrace.cli.verbs.SubscriptionsVerbs;
+import io.tailrace.cli.verbs.TraceVerb;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.runtime.config.LocaleCharset;
 import java.util.Arrays;
@@ -75,6 +77,8 @@ final class Tailrace extends Verb {
             CommandsVerbs.class,
             SubscriptionsVerbs.class,
             StatusVerb.class,
+            TraceVerb.class,
+            KeysVerb.class,
             LogVerb.class,
             ConfigVerbs.class,
             HelpCommand.class);

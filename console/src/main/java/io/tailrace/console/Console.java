@@ -9,6 +9,7 @@ import io.tailrace.console.pages.FlowPage;
 import io.tailrace.console.pages.LogPage;
 import io.tailrace.console.pages.NamesPage;
 import io.tailrace.console.pages.ReplayPages;
+import io.tailrace.console.pages.RowPages;
 import io.tailrace.console.web.Layout;
 import io.tailrace.console.web.Page;
 import io.tailrace.console.web.Request;
@@ -81,6 +82,7 @@ public final class Console implements AutoCloseable {
         DeadLetterPages.register(routes, backend);
         ReplayPages.register(routes, backend);
         LogPage.register(routes, backend);
+        RowPages.register(routes, backend);
     }
 
     public Response handle(Request request) {

@@ -1,11 +1,11 @@
 package io.tailrace.broker.store;
 
+import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.record.Place;
 import java.util.Arrays;
 
 /**
- * The leading fields of a waiting row in the router's state store: its sequence number and state. Only the router
- * decodes the rest.
+ * The leading fields of a waiting row in the router's state store: its sequence number and state.
  */
 public record StoredRowPrefix(Place place, RowState state) {
 
@@ -13,6 +13,11 @@ public record StoredRowPrefix(Place place, RowState state) {
 
     /** Stored by index: add states only at the end. */
     private static final RowState[] STORED_STATES = {RowState.WAITING, RowState.DISPATCHED, RowState.STOPPED};
+
+    /** Returns the topic to which Kafka Streams logs the waiting rows. */
+    public static String changelog(Namespace namespace) {
+        return namespace.routerApplicationId() + "-parked-changelog";
+    }
 
     public ByteWriter writeTo(ByteWriter out) {
         int index = Arrays.asList(STORED_STATES).indexOf(state);

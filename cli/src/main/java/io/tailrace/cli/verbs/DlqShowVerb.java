@@ -18,12 +18,8 @@ import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.StoppedKey;
 import io.tailrace.operations.deadletter.StoppedKeys;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -103,9 +99,7 @@ final class DlqShowVerb extends Verb.WithOutput {
             String type = headers.text(HeaderName.CONTENT_TYPE).orElse(null);
             row.with(
                     "value",
-                    secrets.redact(letter.value(), type)
-                            .map(DlqShowVerb::formatPayload)
-                            .orElse(SecretMask.REDACTED));
+                    secrets.redact(letter.value(), type).map(Bytes::display).orElse(SecretMask.REDACTED));
         }
         return row;
     }
@@ -128,17 +122,5 @@ final class DlqShowVerb extends Verb.WithOutput {
             return value;
         }
         return "%s (%s)".formatted(Instant.ofEpochMilli(Long.parseLong(value)), value);
-    }
-
-    /** Decodes UTF-8. Other bytes are shown as {@code \x} followed by hex digits. */
-    private static String formatPayload(Bytes value) {
-        try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(value.array()))
-                    .toString();
-        } catch (CharacterCodingException e) {
-            return "\\x" + HexFormat.of().formatHex(value.array());
-        }
     }
 }

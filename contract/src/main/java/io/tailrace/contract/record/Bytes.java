@@ -37,6 +37,12 @@ public final class Bytes {
         return new String(array, StandardCharsets.UTF_8);
     }
 
+    /** Decodes UTF-8. Other bytes are shown as {@code \x} followed by hex digits. */
+    public String display() {
+        String text = utf8();
+        return equals(utf8(text)) ? text : "\\x" + HexFormat.of().formatHex(array());
+    }
+
     @Override
     public boolean equals(Object other) {
         return other instanceof Bytes bytes && Arrays.equals(array, bytes.array);

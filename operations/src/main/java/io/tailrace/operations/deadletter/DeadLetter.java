@@ -128,7 +128,12 @@ public record DeadLetter(
 
     /** Returns the start of the error message's first line. Later lines often quote the row. */
     public String errorSummary() {
-        String message = errorMessage().strip();
+        return summarize(errorMessage());
+    }
+
+    /** Shortens any error text as {@link #errorSummary} does. */
+    public static String summarize(String error) {
+        String message = error.strip();
         int lineEnd = message.indexOf('\n');
         String line = lineEnd < 0 ? message : message.substring(0, lineEnd);
         return line.codePointCount(0, line.length()) > MAX_SUMMARY_LENGTH

@@ -5,6 +5,7 @@ import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -94,8 +95,8 @@ final class NewerEventCounter {
             Set<String> deadLetterIds,
             Deadline deadline) {
         LaneChangelogReader waiting = new LaneChangelogReader(Topics.EVENTS);
-        boolean isComplete =
-                waiting.read(consumer, new TopicPartition(group + "-parked-changelog", partition), deadline);
+        boolean isComplete = waiting.read(
+                consumer, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), partition), deadline);
         Tally tally = new Tally(letters, deadLetterIds, waiting);
         TopicPartition from = new TopicPartition(rawTopic, partition);
         long logStart = consumer.beginningOffsets(List.of(from)).getOrDefault(from, 0L);

@@ -1,6 +1,7 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
@@ -34,7 +35,7 @@ public final class StoppedKeyFinder {
 
     public StoppedKeyFinder(TailraceConfig config) {
         this.config = config;
-        this.changelog = config.namespace().routerApplicationId() + "-parked-changelog";
+        this.changelog = StoredRowPrefix.changelog(config.namespace());
     }
 
     /** Checks dead letters of one channel. The result is incomplete after a timeout, or if a database is unreachable. */

@@ -1,0 +1,61 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.trace.RowProgress;
+import io.tailrace.operations.trace.RowTracer;
+import io.tailrace.operations.trace.WaitingKey;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The {@code keys} verb, which lists the ordering keys that wait. */
+@Command(
+        name = "keys",
+        description = "List the ordering keys that wait, and why.",
+        footer = "  tailrace keys --key order-42")
+public final class KeysVerb extends Verb.WithOutput {
+
+    @Mixin
+    private final ConfigOption config = new ConfigOption();
+
+    @Option(names = "--key", paramLabel = "<key>", description = "Only this ordering key.")
+    private @Nullable String key;
+
+    @Override
+    public Integer call() {
+        TailraceConfig loaded = config.read();
+        WaitingKey.Listing found = new RowTracer(loaded, new DeadLetterAdmin(loaded)).keys(Optional.ofNullable(key));
+        output.printList(found.keys(), KeysVerb::format, "no waiting keys were found");
+        found.gaps().forEach(gap -> err().println(SafeText.singleLine(gap)));
+        return found.gaps().isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
+    }
+
+    private static OutputRow format(WaitingKey key) {
+        OutputRow row = new OutputRow()
+                .with("of", key.channel())
+                .with("source", key.source())
+                .with("key", key.key())
+                .with("since", key.head().since().toString())
+                .with("behind", key.behind())
+                .with("more", key.hasMore())
+                .with("head", key.head().id())
+                .with("name", key.head().name());
+        return withProgress(row, key.head().progress());
+    }
+
+    static OutputRow withProgress(OutputRow row, RowProgress progress) {
+        return row.with("state", progress.state().text())
+                .with("reason", progress.summary())
+                .with("until", progress.until().map(Instant::toString))
+                .with("attempts", progress.attempts())
+                .with("error", progress.error());
+    }
+}

@@ -1,0 +1,149 @@
+package io.tailrace.operations.trace;
+
+import io.tailrace.broker.TopicFollower;
+import io.tailrace.broker.store.ByteReader;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.CommitTime;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.trace.RowProgress.State;
+import io.tailrace.operations.trace.WaitingKey.Head;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+/** Follows the router's changelog and keeps a summary of each waiting event, without its payload. Thread-safe. */
+final class EventLanes {
+
+    /** About 30 MB. */
+    private static final int MAX_ROWS = 100_000;
+
+    /** How long a view that lacks rows is used before the changelog is read again. */
+    private static final Duration PARTIAL_LIFETIME = Duration.ofMinutes(10);
+
+    private final TailraceConfig config;
+    private final Secrets secrets;
+    private final Clock clock = Clock.systemUTC();
+    private final Map<LaneKey, NavigableMap<Place, Head>> lanes = new HashMap<>();
+    private @Nullable TopicFollower changelog;
+    private @Nullable Instant partialUntil;
+    private int rows;
+
+    EventLanes(TailraceConfig config) {
+        this.config = config;
+        this.secrets = config.redact().secrets();
+    }
+
+    synchronized List<WaitingKey> keys(Optional<String> key, List<String> gaps) {
+        catchUp(gaps);
+        return lanes.entrySet().stream()
+                .filter(lane -> lane.getKey().type() != LaneKey.LaneType.ROW)
+                .map(lane -> summarize(lane.getKey(), lane.getValue()))
+                .filter(each -> key.isEmpty() || each.key().equals(key))
+                .sorted(WaitingKey.URGENCY)
+                .toList();
+    }
+
+    /** Passes each waiting event with this id, and its queue, to the reader. */
+    synchronized void find(String id, List<String> gaps, BiConsumer<Head, WaitingKey> reader) {
+        catchUp(gaps);
+        lanes.forEach((key, lane) -> lane.values().stream()
+                .filter(row -> row.id().equals(id))
+                .limit(1)
+                .forEach(row -> reader.accept(row, summarize(key, lane))));
+    }
+
+    private WaitingKey summarize(LaneKey key, NavigableMap<Place, Head> lane) {
+        Optional<String> name = key.type() == LaneKey.LaneType.KEYED ? Optional.of(key.key()) : Optional.empty();
+        Head head = lane.firstEntry().getValue();
+        return new WaitingKey(Topics.EVENTS, key.source(), name, head, lane.size() - 1, partialUntil != null);
+    }
+
+    private void catchUp(List<String> gaps) {
+        if (changelog == null || (partialUntil != null && clock.instant().isAfter(partialUntil))) {
+            changelog = new TopicFollower(config.kafka(), StoredRowPrefix.changelog(config.namespace()), clock);
+        }
+        changelog.catchUp(RowTracer.KAFKA_TIMEOUT, this::clear, this::apply);
+        if (partialUntil != null) {
+            gaps.add("More than %s events waited in the router. Some keys and rows are left out.".formatted(MAX_ROWS));
+        }
+    }
+
+    private void clear() {
+        lanes.clear();
+        rows = 0;
+        partialUntil = null;
+    }
+
+    private void apply(ConsumerRecord<byte[], byte[]> record) {
+        LaneKey key = LaneKey.read(new ByteReader(Bytes.of(record.key())));
+        if (!key.channel().equals(Topics.EVENTS)) {
+            return;
+        }
+        Place place = LaneKey.placeOf(Bytes.of(record.key()));
+        NavigableMap<Place, Head> lane = lanes.computeIfAbsent(key, any -> new TreeMap<>());
+        rows -= lane.remove(place) == null ? 0 : 1;
+        if (record.value() != null && rows < MAX_ROWS) {
+            lane.put(place, decode(record));
+            rows++;
+        } else if (record.value() != null) {
+            partialUntil = clock.instant().plus(PARTIAL_LIFETIME);
+        }
+        if (lane.isEmpty()) {
+            lanes.remove(key);
+        }
+    }
+
+    /** Reads the layout that the router's {@code LaneCodec} writes. */
+    private Head decode(ConsumerRecord<byte[], byte[]> record) {
+        ByteReader in = new ByteReader(Bytes.of(record.value()));
+        boolean isStopped = StoredRowPrefix.read(in).state() == RowState.STOPPED;
+        in.readVarint(); // revision
+        long notBefore = in.readVarlong();
+        int attempts = in.readVarint();
+        int waits = in.readVarint();
+        if (in.readByte() != 0) {
+            in.readString(); // reason for a rejection
+        }
+        in.readString(); // topic
+        in.readVarint(); // partition
+        in.readVarlong(); // offset
+        in.readNullableBytes(); // key
+        Bytes payload = in.readNullableBytes();
+        Headers.Builder builder = Headers.builder();
+        for (int left = in.readVarint(); left > 0; left--) {
+            builder.add(in.readString(), in.readNullableBytes());
+        }
+        Headers headers = builder.build();
+        String name = headers.text(HeaderName.CE_TYPE).orElse("");
+        State state =
+                isStopped ? State.STOPPED : waits > 0 ? State.UNDELIVERABLE : attempts > 0 ? State.RETRYING : State.DUE;
+        Optional<Instant> until = Optional.of(notBefore)
+                .filter(at -> at > 0 && at < Long.MAX_VALUE)
+                .map(Instant::ofEpochMilli);
+        String error = headers.text(HeaderName.ERROR_MESSAGE)
+                .map(text -> RowFacts.mask(new StoredEvent(headers, payload), secrets.ofEvent(name), text))
+                .orElse("");
+        long since = headers.longValue(HeaderName.FIRST_FAILED_AT)
+                .orElse(CommitTime.of(headers).orElse(record.timestamp()));
+        RowProgress progress = new RowProgress(state, "", until, attempts, error).withShortError();
+        return new Head(headers.text(HeaderName.CE_ID).orElse(""), name, Instant.ofEpochMilli(since), progress);
+    }
+}

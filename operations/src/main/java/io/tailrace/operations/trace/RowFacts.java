@@ -1,0 +1,142 @@
+package io.tailrace.operations.trace;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.SecretMask;
+import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.trace.RowProgress.State;
+import io.tailrace.operations.trace.RowTrace.Step;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Collects what tables and topics store about one row, and redacts it. Not thread-safe. */
+final class RowFacts {
+
+    static final int MAX_PAYLOAD_BYTES = 256 * 1024;
+
+    /** The facts of one channel. */
+    static final class Channel {
+        RowProgress progress = RowProgress.of(State.UNKNOWN);
+        Optional<WaitingKey> queue = Optional.empty();
+        Optional<String> letterId = Optional.empty();
+
+        /** By text, because a table and a dead letter report the same steps. */
+        final Map<String, Instant> steps = new LinkedHashMap<>();
+
+        void step(String text, Optional<Instant> at) {
+            at.ifPresent(time -> steps.putIfAbsent(text, time));
+        }
+
+        void failures(Optional<Instant> first, Optional<Instant> last) {
+            boolean isSingle = progress.attempts() == 1
+                    && first.isPresent()
+                    && last.isPresent()
+                    && Duration.between(first.get(), last.get()).toSeconds() == 0;
+            step("First failure", first);
+            step("Last failure", isSingle ? Optional.empty() : last);
+        }
+
+        void waitsIn(WaitingKey key, String id) {
+            queue = Optional.of(key);
+            if (progress.state() == State.DUE && !key.head().id().equals(id)) {
+                progress = progress.with(State.BLOCKED);
+            }
+        }
+    }
+
+    final String source;
+
+    /** {@code events} or {@code commands}. */
+    final String kind;
+
+    /** The stored versions of the row. The first one with a payload is shown. */
+    final List<StoredEvent> copies = new ArrayList<>();
+
+    final Map<String, Channel> channels = new LinkedHashMap<>();
+
+    RowFacts(String source, String kind) {
+        this.source = source;
+        this.kind = kind;
+        channels.put(kind, new Channel());
+    }
+
+    Channel channel(String name) {
+        return channels.computeIfAbsent(name, any -> new Channel());
+    }
+
+    Optional<String> header(HeaderName name) {
+        return copies.stream()
+                .flatMap(copy -> copy.headers().text(name).stream())
+                .findFirst();
+    }
+
+    RowTrace.Row redact(Secrets secrets, boolean withPayload) {
+        // Rows that share an id can differ in name.
+        SecretPaths paths = copies.stream()
+                .map(copy -> copy.headers().text(HeaderName.CE_TYPE).orElse(""))
+                .map(name -> kind.equals(Topics.COMMANDS) ? secrets.ofCommand(name) : secrets.ofEvent(name))
+                .reduce(SecretPaths.NONE, SecretPaths::merge);
+        Map<String, String> headers = new TreeMap<>();
+        for (StoredEvent copy : copies) {
+            for (Headers.Entry entry :
+                    paths.redact(copy.headers().forDestination()).entries()) {
+                String text = entry.value() == null
+                        ? SecretMask.REDACTED
+                        : entry.value().display();
+                headers.putIfAbsent(
+                        entry.key(), withPayload || HeaderName.of(entry.key()).isPresent() ? text : "[hidden]");
+            }
+        }
+        List<RowTrace.Delivery> deliveries = new ArrayList<>();
+        channels.forEach((name, facts) -> {
+            RowProgress progress = facts.progress;
+            for (StoredEvent copy : copies) {
+                progress = progress.withError(mask(copy, paths, progress.error()));
+            }
+            List<Step> steps = facts.steps.entrySet().stream()
+                    .map(step -> new Step(step.getValue(), step.getKey()))
+                    .sorted(Comparator.comparing(step -> step.at().truncatedTo(ChronoUnit.MILLIS)))
+                    .toList();
+            deliveries.add(new RowTrace.Delivery(
+                    name, withPayload ? progress : progress.withShortError(), steps, facts.queue, facts.letterId));
+        });
+        Optional<String> payload = withPayload ? Optional.of(payload(paths)) : Optional.empty();
+        String name = header(HeaderName.CE_TYPE).orElse("");
+        return new RowTrace.Row(source, name, header(HeaderName.CE_PARTITIONKEY), headers, payload, deliveries);
+    }
+
+    private String payload(SecretPaths paths) {
+        for (StoredEvent copy : copies) {
+            Bytes payload = copy.payload();
+            if (payload != null && payload.length() <= MAX_PAYLOAD_BYTES) {
+                return paths.redact(payload, contentType(copy))
+                        .map(Bytes::display)
+                        .orElse(SecretMask.REDACTED);
+            }
+        }
+        return header(HeaderName.CONTENT_TYPE).isEmpty() ? "[none found]" : "[not found, or larger than 256 KiB]";
+    }
+
+    static String mask(StoredEvent row, SecretPaths paths, String error) {
+        return error.isEmpty()
+                ? error
+                : paths.mask(row.payload(), contentType(row), row.headers()).apply(error);
+    }
+
+    private static @Nullable String contentType(StoredEvent row) {
+        return row.headers().text(HeaderName.CONTENT_TYPE).orElse(null);
+    }
+}

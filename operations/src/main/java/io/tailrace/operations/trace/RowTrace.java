@@ -1,0 +1,44 @@
+package io.tailrace.operations.trace;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What is stored about one row id. Contains no secrets.
+ *
+ * @param rows usually one; sources, and an event and a command, can share an id
+ * @param gaps what could not be read, and why
+ */
+public record RowTrace(String id, List<Row> rows, List<String> gaps) {
+
+    /**
+     * @param source as in {@code ce_source}
+     * @param payload the exact text, hex digits after {@code \x}, or a note in brackets; empty unless requested
+     * @param deliveries the channel of commands or events, then each subscription
+     */
+    public record Row(
+            String source,
+            String name,
+            Optional<String> key,
+            Map<String, String> headers,
+            Optional<String> payload,
+            List<Delivery> deliveries) {}
+
+    /**
+     * The way of a row through one channel.
+     *
+     * @param steps oldest first; of the failed attempts only the first and the last are stored
+     * @param queue the row's key, if the row is its head or waits behind its head
+     * @param letterId identifies the dead letter, if the row is dead
+     */
+    public record Delivery(
+            String channel,
+            RowProgress progress,
+            List<Step> steps,
+            Optional<WaitingKey> queue,
+            Optional<String> letterId) {}
+
+    public record Step(Instant at, String text) {}
+}

@@ -1,0 +1,244 @@
+package io.tailrace.operations.trace;
+
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.trace.RowProgress.State;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** Reads rows and waiting keys from the tables of one source. Every statement follows an index. Thread-safe. */
+final class TableRows {
+
+    static final int MAX_KEYS = 1_000;
+
+    private static final String CONTENT = """
+            SELECT %1$s AS ce_type, %2$s AS written, ordering_key AS ce_partitionkey, %5$s AS ce_eventversion,
+                   tenant_id AS ce_tenantid, user_id AS ce_userid, user_roles AS ce_userroles,
+                   correlation_id AS ce_correlationid, causation_id AS ce_causationid, traceparent,
+                   coalesce(content_type, CASE WHEN payload IS NOT NULL THEN 'application/json'
+                       WHEN payload_binary IS NOT NULL THEN 'application/octet-stream' END) AS "content-type",
+                   CASE WHEN pg_column_size(payload) <= %4$s THEN left(payload::text, %4$s + 1) END AS payload,
+                   substr(payload_binary, 1, %4$s + 1) AS payload_binary,
+                   CASE WHEN octet_length(headers::text) <= %4$s THEN headers END AS headers
+            FROM %3$s WHERE id = ? ORDER BY 2 LIMIT 2""";
+
+    /** Gives commands and inbox rows the same columns, as {@code r}. */
+    private static final String COMMANDS =
+            "r AS NOT MATERIALIZED (SELECT *, command_name AS name, ?::text AS subscription, ?::text IS NOT NULL AS is_own FROM %s)";
+
+    private static final String INBOX = """
+            r AS NOT MATERIALIZED (SELECT d.*, event_id AS id, event_name AS name, created_at AS run_at, source = own AS is_own
+                                   FROM (SELECT ?::text AS channel, ?::text AS own) given JOIN %s d ON subscription = channel)""";
+
+    private static final String STATE = """
+            id, name AS ce_type, ordering_key AS ce_partitionkey, attempts, reason, created_at, first_failed_at, failed_at,
+            completed_at, left(last_error, 8192) AS error, greatest(run_at, not_before, claimed_until) AS until, pause,
+            coalesce(first_failed_at, greatest(created_at, run_at)) AS since,
+            CASE WHEN status = 'DEAD' AND halts THEN 'STOPPED'
+                 WHEN status <> 'PENDING' THEN status
+                 WHEN claimed_until > now() THEN 'RUNNING'
+                 WHEN hold IS NULL AND run_at > now() THEN 'SCHEDULED'
+                 WHEN hold IS NOT NULL OR pause IS NOT NULL THEN 'PAUSED'
+                 WHEN not_before > now() THEN 'RETRYING'
+                 ELSE 'DUE' END AS state
+            FROM found h, LATERAL (SELECT max(p.kind) AS pause FROM %s p
+                                   WHERE p.subscription = h.subscription AND p.name IN (h.name, h.hold, '*')) paused""";
+
+    private static final String QUEUED =
+            "r WHERE is_own AND place IS NOT NULL AND status IN ('PENDING', 'DEAD') AND (status = 'PENDING' OR halts)";
+
+    /** Steps from key to key, so a long queue hides no other key. The keys share a budget of rows to count. */
+    private static final String HEADS = """
+            heads AS ((SELECT * FROM %1$s AND ordering_key %2$s ? ORDER BY ordering_key, place LIMIT 1)
+                      UNION ALL
+                      SELECT n.* FROM heads h, LATERAL (SELECT * FROM %1$s AND ordering_key > h.ordering_key
+                                                        ORDER BY ordering_key, place LIMIT 1) n),
+            found AS (SELECT *, least(10000, 100000 / count(*) OVER ()) AS cap FROM (SELECT * FROM heads LIMIT %3$s) listed)
+            SELECT cap, (SELECT count(*) FROM (SELECT FROM %1$s AND ordering_key = h.ordering_key AND place > h.place
+                                               ORDER BY place LIMIT h.cap) counted) AS behind,""";
+
+    private final TailraceConfig config;
+    private final TableNames tables;
+
+    /** @param config of one source */
+    TableRows(TailraceConfig config) {
+        this.config = config;
+        this.tables = config.source().tables();
+    }
+
+    /** Returns the event and the command with this id, if they exist. */
+    List<RowFacts> find(UUID id, List<String> gaps) {
+        return read("reading a row", connection -> {
+            RowFacts event = new RowFacts(config.ceSource(), Topics.EVENTS);
+            RowFacts command = new RowFacts(config.ceSource(), Topics.COMMANDS);
+            readContent(connection, event, id);
+            readContent(connection, command, id);
+            if (event.copies.size() > 1) {
+                gaps.add("Several events of %s share this id; their steps cannot be told apart."
+                        .formatted(event.source));
+            }
+            for (String channel : tableChannels()) {
+                RowFacts row = channel.equals(Topics.COMMANDS) ? command : event;
+                query(
+                        connection,
+                        channel,
+                        "found AS (SELECT * FROM r WHERE id = ?) SELECT",
+                        id,
+                        found -> readState(connection, found, row, channel));
+            }
+            return Stream.of(event, command)
+                    .filter(row -> !row.copies.isEmpty())
+                    .toList();
+        });
+    }
+
+    /** Returns the first {@link #MAX_KEYS} waiting keys of each channel, or only the given key. */
+    List<WaitingKey> keys(Optional<String> key, List<String> gaps) {
+        return read("listing waiting keys", connection -> {
+            List<WaitingKey> all = new ArrayList<>();
+            for (String channel : tableChannels()) {
+                List<WaitingKey> keys = heads(connection, channel, key);
+                if (keys.size() == MAX_KEYS) {
+                    gaps.add("Only the alphabetically first %s keys of %s in %s were read. Give a key to look it up."
+                            .formatted(MAX_KEYS, channel, config.ceSource()));
+                }
+                all.addAll(keys);
+            }
+            return all;
+        });
+    }
+
+    private List<String> tableChannels() {
+        return config.channels().stream()
+                .filter(name -> !name.equals(Topics.EVENTS))
+                .toList();
+    }
+
+    /** Synchronized, so that concurrent lookups use one connection at a time. */
+    private synchronized <T> T read(String operation, OperatorDatabase.SqlCallback<T> work) {
+        return OperatorDatabase.forConsole(config.source()).read(operation, connection -> {
+            // Statistics from before a backlog would make the planner read all of it for each key.
+            Sql.run(connection, "SET LOCAL enable_seqscan = off; SET LOCAL enable_sort = off; SET LOCAL jit = off");
+            return work.apply(connection);
+        });
+    }
+
+    private <T> List<T> query(
+            Connection connection, String channel, String selection, Object value, Sql.RowMapper<T> mapper)
+            throws SQLException {
+        String rows = channel.equals(Topics.COMMANDS)
+                ? COMMANDS.formatted(tables.qualified(tables.internalCommand()))
+                : INBOX.formatted(tables.qualified(TableNames.DELIVERY));
+        String sql = "WITH RECURSIVE %s, %s %s".formatted(rows, selection, STATE.formatted(tables.qualified("pause")));
+        return Sql.list(connection, sql, mapper, channel, config.ceSource(), value);
+    }
+
+    private void readContent(Connection connection, RowFacts row, UUID id) throws SQLException {
+        int max = RowFacts.MAX_PAYLOAD_BYTES;
+        String sql = row.kind.equals(Topics.EVENTS)
+                ? CONTENT.formatted(
+                        "event_name", "occurred_at", tables.qualified(tables.outbox()), max, "event_version")
+                : CONTENT.formatted(
+                        "command_name", "created_at", tables.qualified(tables.internalCommand()), max, "NULL");
+        Sql.RowMapper<StoredEvent> content = found -> {
+            StoredEvent stored = StoredEvent.of(found).orElse(new StoredEvent(Headers.empty(), null));
+            Headers.Builder headers = headerColumns(found);
+            stored.headers().entries().stream()
+                    .filter(entry -> !HeaderName.isReserved(entry.key()))
+                    .forEach(entry -> headers.add(entry.key(), entry.value()));
+            row.channel(row.kind).step("Written to the table", time(found, "written"));
+            return new StoredEvent(headers.build(), stored.payloadBytes() > max ? null : stored.payload());
+        };
+        row.copies.addAll(Sql.list(connection, sql, content, id));
+    }
+
+    private RowFacts readState(Connection connection, ResultSet found, RowFacts row, String channel)
+            throws SQLException {
+        RowFacts.Channel facts = row.channel(channel);
+        facts.progress = progress(found);
+        State state = facts.progress.state();
+        if (row.copies.isEmpty()) {
+            row.copies.add(new StoredEvent(headerColumns(found).build(), null));
+        }
+        if (row.kind.equals(Topics.EVENTS)) {
+            facts.step("Received", time(found, "created_at"));
+        }
+        facts.failures(time(found, "first_failed_at"), time(found, "failed_at"));
+        facts.step(state == State.CANCELLED ? "Cancelled" : "Completed", time(found, "completed_at"));
+        String key = found.getString("ce_partitionkey");
+        // A scheduled command joins its key's queue only when it is due.
+        if (key != null && (state == State.STOPPED || (state.isPending() && state != State.SCHEDULED))) {
+            for (WaitingKey queue : heads(connection, channel, Optional.of(key))) {
+                facts.waitsIn(queue, found.getString("id"));
+            }
+        }
+        return row;
+    }
+
+    private List<WaitingKey> heads(Connection connection, String channel, Optional<String> key) throws SQLException {
+        String sql = key.isPresent() ? HEADS.formatted(QUEUED, "=", 1) : HEADS.formatted(QUEUED, ">=", MAX_KEYS);
+        return query(connection, channel, sql, key.orElse(""), row -> {
+            Instant since = time(row, "since").orElse(Instant.EPOCH);
+            var head = new WaitingKey.Head(
+                    row.getString("id"),
+                    text(row, "ce_type"),
+                    since,
+                    progress(row).withShortError());
+            long behind = row.getLong("behind");
+            Optional<String> found = Optional.of(text(row, "ce_partitionkey"));
+            return new WaitingKey(channel, config.ceSource(), found, head, behind, behind == row.getLong("cap"));
+        });
+    }
+
+    private static RowProgress progress(ResultSet row) throws SQLException {
+        State state = State.valueOf(row.getString("state"));
+        String pause = switch (state == State.PAUSED ? text(row, "pause") : "") {
+            case "paused" -> "by an operator";
+            case "broken" -> "by its circuit breaker";
+            case "missing" -> "no executor has a handler";
+            default -> "";
+        };
+        boolean isTimed = state == State.RUNNING || state == State.SCHEDULED || state == State.RETRYING;
+        Optional<Instant> until = isTimed ? time(row, "until") : Optional.empty();
+        String detail = state.isDead() ? text(row, "reason") : pause;
+        return new RowProgress(state, detail, until, row.getInt("attempts"), text(row, "error"));
+    }
+
+    /** Reads the columns that are named like a header. */
+    private static Headers.Builder headerColumns(ResultSet row) throws SQLException {
+        Headers.Builder headers = Headers.builder();
+        for (int column = 1; column <= row.getMetaData().getColumnCount(); column++) {
+            Optional<HeaderName> name = HeaderName.of(row.getMetaData().getColumnLabel(column));
+            if (name.isPresent()) {
+                headers.putIfPresent(name.get(), row.getString(column));
+            }
+        }
+        return headers;
+    }
+
+    private static String text(ResultSet row, String column) throws SQLException {
+        return Objects.requireNonNullElse(row.getString(column), "");
+    }
+
+    /** Returns empty for null and for infinity. */
+    private static Optional<Instant> time(ResultSet row, String column) throws SQLException {
+        return Optional.ofNullable(row.getObject(column, OffsetDateTime.class))
+                .filter(time -> !time.equals(OffsetDateTime.MAX) && !time.equals(OffsetDateTime.MIN))
+                .map(OffsetDateTime::toInstant);
+    }
+}

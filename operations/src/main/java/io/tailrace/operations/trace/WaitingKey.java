@@ -1,0 +1,40 @@
+package io.tailrace.operations.trace;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * An ordering key whose first row, the head, waits.
+ *
+ * @param source as in {@code ce_source}
+ * @param key empty for events without a key that wait for the same destination
+ * @param behind the number of rows that are queued behind the head
+ * @param hasMore whether counting ended early
+ */
+public record WaitingKey(String channel, String source, Optional<String> key, Head head, long behind, boolean hasMore) {
+
+    static final Comparator<WaitingKey> URGENCY = Comparator.comparing(
+                    (WaitingKey key) -> key.head.progress.state() != RowProgress.State.STOPPED)
+            .thenComparing(key -> key.head.since);
+
+    /** @param since the row's first failure, or else when it became due */
+    public record Head(String id, String name, Instant since, RowProgress progress) {}
+
+    /**
+     * @param keys stopped keys first, then the oldest
+     * @param gaps what could not be read, and why
+     */
+    public record Listing(List<WaitingKey> keys, List<String> gaps) {
+
+        public static Listing merge(List<Listing> parts) {
+            return new Listing(
+                    parts.stream()
+                            .flatMap(part -> part.keys.stream())
+                            .sorted(URGENCY)
+                            .toList(),
+                    parts.stream().flatMap(part -> part.gaps.stream()).toList());
+        }
+    }
+}

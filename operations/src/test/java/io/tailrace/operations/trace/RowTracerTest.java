@@ -1,0 +1,263 @@
+package io.tailrace.operations.trace;
+
+import static io.tailrace.operations.TableFixture.id;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.RedactConfig;
+import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.trace.RowProgress.State;
+import io.tailrace.router.OutboxRouter;
+import io.tailrace.router.decode.RawRecord;
+import io.tailrace.router.lane.LaneCodec;
+import io.tailrace.router.lane.LaneRow;
+import io.tailrace.router.lane.RowStatus;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TcpProxy;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Traces rows and lists waiting keys with a role that may only select. */
+@RealParts
+@SuppressWarnings("NullAway.Init") // set in @BeforeEach
+class RowTracerTest {
+
+    private static final String PAYLOAD = "{\"n\":  9007199254740993123, \"card\":\"s3cret\"}";
+
+    private Stack stack;
+    private TableFixture tables;
+    private TailraceConfig config;
+
+    @BeforeEach
+    void migrate(Stack stack) throws Exception {
+        this.stack = stack;
+        tables = TableFixture.on(stack);
+        String role = stack.namespace();
+        stack.execute(
+                "CREATE ROLE " + role + " LOGIN",
+                "GRANT USAGE ON SCHEMA tailrace TO " + role,
+                "GRANT SELECT ON tailrace.outbox, tailrace.internal_command, tailrace.delivery, tailrace.pause TO "
+                        + role);
+        config = DeadLetterFixture.config(
+                        role,
+                        stack.bootstrapServers(),
+                        "127.0.0.1",
+                        stack.postgres().port(),
+                        stack.database(),
+                        1)
+                .of(source(stack.database()))
+                .subscribing(List.of(new SubscriptionConfig("billing", List.of("sales.*"))))
+                .with(new RedactConfig(
+                        Map.of("*", List.of("card", "headers.token")), Map.of(), RedactConfig.Scrub.NEVER));
+    }
+
+    @Test
+    void combinesTablesLanesAndDeadLettersWhileAnotherSourceFails() throws Exception {
+        DeadLetterFixture kafka = new DeadLetterFixture(config);
+        stack.createTopic("router-parked-changelog", 1);
+        kafka.write(List.of(
+                waiting(1, new RowStatus(RowState.WAITING, 1, 5_000, 2, 0, null)),
+                waiting(2, RowStatus.FRESH),
+                raw(3, "sales.paid", "k")));
+        kafka.add("billing", id(3), "k", "inline", PAYLOAD);
+        tables.insertInbox("billing", 3, "k", 3, "NULL", 0);
+        tables.insertInbox("billing", 4, "k", 4, "NULL", 1);
+        tables.updateInbox(3, "status = 'DEAD', halts = true");
+        RowTracer tracer = tracer(config.of(List.of(source("absent"), config.source())));
+
+        assertThat(lines(tracer.keys(Optional.empty()))).containsExactly("billing k STOPPED 1", "events k RETRYING 1");
+        RowTrace.Delivery blocked = delivery(tracer, 2);
+        assertThat(blocked.progress().state()).isEqualTo(State.BLOCKED);
+        assertThat(blocked.queue().orElseThrow().head().progress())
+                .isEqualTo(new RowProgress(
+                        State.RETRYING, "", Optional.of(Instant.ofEpochMilli(5_000)), 2, "bad [redacted]"));
+
+        RowTrace dead = tracer.trace(id(3).toUpperCase(Locale.ROOT), true);
+        assertThat(dead.gaps()).singleElement().asString().contains("absent");
+        assertThat(dead.toString()).doesNotContain("s3cret").contains("colour=blue", "at somewhere", "Committed");
+        assertThat(dead.rows().get(0).payload()).contains(PAYLOAD.replace("\"s3cret\"", "null"));
+        assertThat(dead.rows().get(0).deliveries())
+                .extracting(each -> each.progress().state())
+                .containsExactly(State.UNROUTED, State.STOPPED);
+        assertThat(tracer.trace(id(3), false).toString()).doesNotContain("blue", "at somewhere", "9007199254740993123");
+
+        var head = waiting(1, RowStatus.FRESH);
+        kafka.write(List.of(new ProducerRecord<>(head.topic(), head.key(), null)));
+        assertThat(lines(tracer.eventKeys(Optional.of("k")))).containsExactly("events k DUE 0");
+    }
+
+    @Test
+    @Tag("long")
+    void followsEventsWithoutTableRowsThroughTheRouter() {
+        RetryPolicy slow = new RetryPolicy(Duration.ofHours(1), Duration.ofHours(1), 5);
+        String topic = stack.createTopic("out", 1);
+        String denied = stack.createTopic("denied", 1);
+        stack.forbidWrites(denied);
+        List<RoutesConfig.Rule> rules = List.of(
+                new RoutesConfig.Rule("sales.*", topic),
+                new RoutesConfig.Rule("quiet.*", topic, false),
+                new RoutesConfig.Rule("down.*", denied));
+        config = config.with(config.router()
+                .with(new RoutesConfig(RoutesConfig.Default.NONE, true, OnDeadLetter.HALT_KEY, rules), slow));
+        new DeadLetterFixture(config)
+                .write(List.of(
+                        raw(0, "sales.paid", "a"),
+                        raw(1, "quiet.paid", "a"),
+                        raw(2, "other.paid", "b"),
+                        raw(3, "sales.paid", "b"),
+                        raw(4, "not a name", "c"),
+                        raw(5, "down.paid", "d")));
+        RowTracer tracer = tracer(config);
+        List<State> expected = List.of(
+                State.DELIVERED, State.PASSED, State.RETRYING, State.BLOCKED, State.STOPPED, State.UNDELIVERABLE);
+        Supplier<List<State>> states = () -> IntStream.range(0, 6)
+                .mapToObj(n -> delivery(tracer, n).progress().state())
+                .toList();
+
+        try (Part router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC())) {
+            router.start();
+            Wait.until(Duration.ofMinutes(2), 500, () -> states.get().equals(expected));
+        }
+
+        assertThat(states.get()).isEqualTo(expected);
+        assertThat(delivery(tracer, 0).steps())
+                .extracting(RowTrace.Step::text)
+                .startsWith("Committed")
+                .endsWith("Delivered to " + topic);
+        assertThat(tracer.trace(id(9), true)).isEqualTo(new RowTrace(id(9), List.of(), List.of()));
+    }
+
+    @Test
+    @Tag("long")
+    void longQueueHidesNoOtherKey() throws Exception {
+        String rows = "CASE WHEN n <= 2000 THEN 'b' || n ELSE 'a' END, n FROM generate_series(1, 150000) n";
+        stack.execute(
+                "INSERT INTO tailrace.internal_command (command_name, ordering_key, place) SELECT 'mail', " + rows,
+                "INSERT INTO tailrace.delivery (subscription, event_id, source, ordering_key, place) SELECT 'billing', gen_random_uuid(), '%s', %s"
+                        .formatted(config.ceSource(), rows));
+
+        WaitingKey.Listing all = tracer(config).tableKeys(config.source(), Optional.empty());
+
+        assertThat(all.gaps()).hasSize(2);
+        assertThat(lines(all)).hasSize(2_000).contains("commands a DUE 100+", "billing b1 DUE 0");
+        assertThat(lines(tracer(config).tableKeys(config.source(), Optional.of("a"))))
+                .containsExactly("commands a DUE 10000+", "billing a DUE 10000+");
+    }
+
+    @Test
+    @Tag("long")
+    void showsTheTableRowWhileKafkaIsDown() throws Exception {
+        tables.insertCommand(1, "PENDING", null, "'infinity'");
+        try (TcpProxy down = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
+            down.refuse();
+            RowTrace trace = tracer(config.with(new KafkaConfig("127.0.0.1:" + down.port(), Map.of())))
+                    .trace(id(1), true);
+
+            assertThat(trace.gaps()).singleElement().asString().startsWith("Cannot read Kafka");
+            assertThat(trace.rows().get(0).deliveries().get(0).progress()).isEqualTo(RowProgress.of(State.SCHEDULED));
+        }
+    }
+
+    private SourceConfig source(String database) {
+        return new SourceConfig(
+                "127.0.0.1",
+                stack.postgres().port(),
+                database,
+                stack.namespace(),
+                Secret.of(""),
+                "disable",
+                TableNames.DEFAULT);
+    }
+
+    private RowTracer tracer(TailraceConfig config) {
+        // An overloaded machine must not look like an outage.
+        boolean isUp = config.kafka().bootstrapServers().equals(stack.bootstrapServers());
+        KafkaConfig patient = new KafkaConfig(stack.bootstrapServers(), Map.of("default.api.timeout.ms", "60000"));
+        return new RowTracer(isUp ? config.with(patient) : config, new DeadLetterAdmin(config));
+    }
+
+    private static RowTrace.Delivery delivery(RowTracer tracer, int n) {
+        return tracer.trace(id(n), false).rows().get(0).deliveries().get(0);
+    }
+
+    private static List<String> lines(WaitingKey.Listing listing) {
+        return listing.keys().stream()
+                .map(key -> "%s %s %s %s%s"
+                        .formatted(
+                                key.channel(),
+                                key.key().orElse(""),
+                                key.head().progress().state(),
+                                key.behind(),
+                                key.hasMore() ? "+" : ""))
+                .toList();
+    }
+
+    private Headers headers(int n, String name, String key) {
+        return Headers.builder()
+                .put(HeaderName.CE_ID, id(n))
+                .put(HeaderName.CE_TYPE, name)
+                .put(HeaderName.CE_SOURCE, config.ceSource())
+                .put(HeaderName.CE_PARTITIONKEY, key)
+                .put(HeaderName.CE_TIME, "2024-08-01T00:00:00Z")
+                .put(HeaderName.CONTENT_TYPE, "application/json")
+                .put(HeaderName.KIND, "event")
+                .put(HeaderName.SEQ, 1)
+                .add("token", Bytes.utf8("s3cret"))
+                .build();
+    }
+
+    private ProducerRecord<byte[], byte[]> raw(int n, String name, String key) {
+        return new ProducerRecord<>(
+                config.topicNames().rawEvents(),
+                0,
+                Bytes.utf8(key).array(),
+                Bytes.utf8(PAYLOAD).array(),
+                KafkaHeaders.toKafka(headers(n, name, key)));
+    }
+
+    private ProducerRecord<byte[], byte[]> waiting(int n, RowStatus status) {
+        Place place = new Place(1, n);
+        Headers headers = headers(n, "sales.paid", "k").with(HeaderName.ERROR_MESSAGE, "bad s3cret");
+        LaneRow row = new LaneRow(place, status, new RawRecord("raw", 0, n, null, Bytes.utf8(PAYLOAD), headers));
+        return new ProducerRecord<>(
+                StoredRowPrefix.changelog(config.namespace()),
+                LaneKey.of(Topics.EVENTS, config.ceSource(), "k", "")
+                        .rowKey(place)
+                        .array(),
+                LaneCodec.row(row).array());
+    }
+}
