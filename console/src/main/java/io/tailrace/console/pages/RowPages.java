@@ -137,6 +137,15 @@ public final class RowPages {
                         .withClass("button"));
             }
         });
+        if (delivery.channel().equals(Topics.COMMANDS) && state.isPending() && !visit.readOnly()) {
+            actions.with(backend.config().eachSource().stream()
+                    .filter(config -> config.ceSource().equals(source))
+                    .map(config -> Ui.address(
+                            "command",
+                            Map.of("id", id, "source", config.source().name())))
+                    .map(address ->
+                            a("Run now, reschedule or cancel").withHref(address).withClass("button")));
+        }
         return actions.condWith(state == State.PAUSED, Ui.link("Paused names", "names", Map.of()));
     }
 
