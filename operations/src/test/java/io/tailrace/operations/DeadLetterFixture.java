@@ -177,7 +177,7 @@ public final class DeadLetterFixture {
         }
     }
 
-    private ProducerRecord<byte[], byte[]> record(
+    public ProducerRecord<byte[], byte[]> record(
             String channel, String rowId, @Nullable String key, int offset, String payload, String value) {
         Headers headers = Headers.builder()
                 .put(HeaderName.CE_ID, rowId)

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,6 +74,7 @@ class ReplayJobsTest {
     }
 
     @Test
+    @Tag("long")
     void repeatedStepDoesNotRequeueCommandThatDiedAgain() throws Exception {
         deadCommands(2);
         String job = start(COMMANDS);
@@ -171,6 +173,30 @@ class ReplayJobsTest {
         assertThat(preview.selection().read(admin))
                 .extracting(DeadLetter::rowId)
                 .containsExactly(id(1), id(3));
+    }
+
+    @Test
+    @Tag("long")
+    void continuesWithinKeyThatExceedsOneStep(Stack stack) throws Exception {
+        stack.execute("""
+                INSERT INTO tailrace.internal_command (id, command_name, status)
+                SELECT ('0190b7a0-0000-7000-8000-' || lpad(to_hex(n), 12, '0'))::uuid, 'mail', 'DEAD' FROM generate_series(1, 600) n""");
+        dlq.write(IntStream.rangeClosed(1, 600)
+                .mapToObj(n -> dlq.record(COMMANDS, id(n), "k", n, "inline", "{}"))
+                .toList());
+        String completeAll = "UPDATE tailrace.internal_command SET " + COMPLETE + " WHERE status = 'PENDING'";
+        String job = start(COMMANDS);
+        awaitPending(500);
+        assertThat(tables.column(501, "status")).isEqualTo("DEAD");
+        jobs.close();
+        end(jobs, job);
+        stack.execute(completeAll);
+
+        jobs.resume(job, "first");
+        awaitPending(100);
+        stack.execute(completeAll);
+        assertThat(end(jobs, job))
+                .isEqualTo("DONE 600 succeeded, 0 came back, 0 waiting, 0 unconfirmed, 0 left out, 0 remaining");
     }
 
     private void storeAsKilledDuringStep(String id) {
