@@ -63,6 +63,8 @@ final class ReplayStore {
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
         settings.put(
                 ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.namespace().replayTransactionalId("job." + channel));
+        // A full step must fit the smallest topics.max-message-bytes.
+        settings.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
         Writer writer = new Writer(KafkaClients.producer(settings));
         try {
             writer.producer.initTransactions();
