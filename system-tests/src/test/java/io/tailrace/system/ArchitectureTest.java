@@ -104,12 +104,6 @@ class ArchitectureTest {
         ROOT + "broker.store..",
     };
 
-    /** Classes that may read the system clock or sleep. Give a reason for each. */
-    private static final Set<String> SYSTEM_CLOCK_USERS = Set.of();
-
-    /** Classes exempt from the limit of seven constructor parameters. Give a reason for each. Records are always exempt. */
-    private static final Set<String> MANY_PARAMETERS = Set.of();
-
     /** Files exempt from the limit of 400 lines. Give a reason for each. */
     private static final Set<String> LONG_FILES = Set.of(
             // Lists all configuration keys in the order of the reference page.
@@ -264,7 +258,6 @@ class ArchitectureTest {
     void mainCodeNeitherReadsSystemClockNorSleeps() {
         noClasses()
                 .that(inMainCode())
-                .and(not(describe("listed", type -> SYSTEM_CLOCK_USERS.contains(type.getName()))))
                 .should()
                 .accessTargetWhere(
                         describe("the target reads the system clock or sleeps", ArchitectureTest::readsTimeOrSleeps))
@@ -330,9 +323,7 @@ class ArchitectureTest {
                         "are of plain classes",
                         constructor -> !constructor.getOwner().isRecord()
                                 && !constructor.getOwner().isEnum()
-                                && !constructor.getModifiers().contains(JavaModifier.SYNTHETIC)
-                                && !MANY_PARAMETERS.contains(
-                                        constructor.getOwner().getName())))
+                                && !constructor.getModifiers().contains(JavaModifier.SYNTHETIC)))
                 .should(new ArchCondition<JavaConstructor>("have at most 7 parameters") {
                     @Override
                     public void check(JavaConstructor constructor, ConditionEvents events) {

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 
 /**
  * What all pages of a console share: the configuration, the dead letter index and the snapshots. One thread reads each
- * database, so viewers never use more than one of its connections. Thread-safe.
+ * database for the lists. Thread-safe.
  */
 public final class Backend implements AutoCloseable {
 
@@ -33,6 +33,7 @@ public final class Backend implements AutoCloseable {
     private final Clock clock;
     private final DeadLetterAdmin deadLetters;
     private final ExecutorService kafka = workers(KAFKA_THREADS);
+    private final ExecutorService scans = workers(1);
     private final Map<String, ExecutorService> databases = new HashMap<>();
     private final Map<List<?>, Snapshot<?>> snapshots = new LinkedHashMap<>(16, 0.75f, true);
     private final List<Runnable> closeActions = new ArrayList<>();
@@ -85,6 +86,11 @@ public final class Backend implements AutoCloseable {
         return snapshot(key, read, pace, kafka);
     }
 
+    /** For long reads. They run one at a time, and delay no other page. */
+    public <T> Snapshot<T> fromScan(List<?> key, Snapshot.Pace pace, Supplier<T> read) {
+        return snapshot(key, read, pace, scans);
+    }
+
     /** Makes pages read again, so that they show the effect of an action. */
     public synchronized void invalidate() {
         snapshots.values().forEach(Snapshot::invalidate);
@@ -100,6 +106,7 @@ public final class Backend implements AutoCloseable {
         synchronized (this) {
             actions = List.copyOf(closeActions);
             kafka.shutdownNow();
+            scans.shutdownNow();
             databases.values().forEach(ExecutorService::shutdownNow);
         }
         actions.forEach(Runnable::run);

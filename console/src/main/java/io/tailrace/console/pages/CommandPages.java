@@ -135,13 +135,13 @@ public final class CommandPages {
                 source.config(),
                 List.of("commands", name, key, state),
                 () -> new PendingCommands(source.config(), SCAN_LIMIT).list(name, key, state));
-        List<String> command = source.command("commands", "list", "--status", "pending", "--name", name);
-        key.ifPresent(value -> command.addAll(List.of("--key", value)));
+        List<String> command = source.command("commands", "list", "--status", "pending", "--name=" + name);
+        key.ifPresent(value -> command.add("--key=" + value));
         DomContent states = select(option("any").withValue(""))
                 .withName("state")
                 .with(Stream.of(State.values())
                         .map(choice -> option(choice.text()).withCondSelected(state.equals(Optional.of(choice)))));
-        return Page.live(
+        return Page.still(
                 "Commands: " + name + source.suffix(),
                 command,
                 Ui.filters(

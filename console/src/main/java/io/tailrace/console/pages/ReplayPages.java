@@ -89,7 +89,7 @@ public final class ReplayPages {
         List<String> command = query.filter(now).hasCriteria()
                 ? query.command("dlq", "replay", "--steps")
                 : query.command("dlq", "replay", "--steps", "--all");
-        Snapshot<List<ReplayPreview>> snapshot = backend.fromKafka(
+        Snapshot<List<ReplayPreview>> snapshot = backend.fromScan(
                 List.of("replay", query),
                 PREVIEW,
                 () -> channels.stream()

@@ -155,6 +155,8 @@ public final class Ui {
     public static String commandLine(List<String> arguments) {
         return arguments.stream()
                 .map(word -> word.replaceAll("\\p{Cc}", "\uFFFD"))
+                // The command line reads the file that a single @ names.
+                .map(word -> word.startsWith("@") ? "@" + word : word)
                 .map(word ->
                         SHELL_WORD.matcher(word).matches() ? word : "'" + word.replaceAll("['\\\\]", "'\\\\$0'") + "'")
                 .collect(Collectors.joining(" ", "tailrace ", ""));

@@ -19,9 +19,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiFunction;
@@ -114,6 +117,7 @@ final class CommandDeadLetters {
             return ActionReport.complete(request, plan.apply(letters));
         }
         Map<String, LetterResult> outcomes = new LinkedHashMap<>();
+        Set<String> lockedKeys = new HashSet<>();
         try (SyncProducer auditProducer = new SyncProducer(config)) {
             for (int from = 0; from < letters.size(); from += DeadLetterTransactions.BATCH_ROWS) {
                 int to = Math.min(letters.size(), from + DeadLetterTransactions.BATCH_ROWS);
@@ -124,9 +128,16 @@ final class CommandDeadLetters {
                 new OperatorDatabase(config.source()).call("requeue_command", connection -> {
                     for (LetterResult row : evaluated) {
                         String id = row.letter().letterId();
-                        outcomes.put(
-                                id,
-                                requeue(connection, row, conditions.failures().get(id)));
+                        Optional<String> key = row.letter().orderingKey();
+                        LetterResult result = row.outcome() == Outcome.WOULD_REPLAY
+                                        && key.filter(lockedKeys::contains).isPresent()
+                                ? new LetterResult(
+                                        row.letter(), Outcome.RUNNING, "an earlier command of its key is locked")
+                                : requeue(connection, row, conditions.failures().get(id));
+                        if (result.outcome() == Outcome.RUNNING) {
+                            key.ifPresent(lockedKeys::add);
+                        }
+                        outcomes.put(id, result);
                     }
                     return outcomes;
                 });

@@ -41,7 +41,7 @@ public record ReplayPreview(
         int firstStep) {
 
     static ReplayPreview take(DeadLetterAdmin admin, String channel, DeadLetterFilter filter, Clock clock) {
-        List<DeadLetter> all = admin.listWithoutPayloads(channel, DeadLetterFilter.ALL);
+        List<DeadLetter> all = admin.catalog(channel);
         ActionReport report = admin.replay(channel, filter, new OperatorRequest("preview", "", true));
         if (report.completion() != Completion.COMPLETE) {
             throw new OperationFailedException(report.because());

@@ -110,10 +110,16 @@ final class ReplayRun {
         List<DeadLetter> rest = step.remainderOf(job.selection().read(admin));
         evidence.expect(step.rows(), rest);
         if (!step.isSubmitted()) {
+            // Fails if the job was stopped during the read.
+            save(State.RUNNING, "");
             submit(true);
         } else if (wasHalted && !step.rows().isEmpty()) {
-            // The operator has seen these rows wait or fail, and chose to go on.
+            int cameBack = job.progress().cameBack();
             check();
+            if (job.state() == State.STOPPED && job.progress().cameBack() > cameBack) {
+                return State.CAME_BACK;
+            }
+            // The operator has seen these rows wait or fail, and chose to go on.
             advance(0, step.rows().size(), List.of(), List.of());
         }
         State state = watch();

@@ -12,7 +12,9 @@ import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.ReplayJob.State;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -197,6 +199,41 @@ class ReplayJobsTest {
         stack.execute(completeAll);
         assertThat(end(jobs, job))
                 .isEqualTo("DONE 600 succeeded, 0 came back, 0 waiting, 0 unconfirmed, 0 left out, 0 remaining");
+    }
+
+    @Test
+    @Tag("long")
+    void continuingReportsFailureThatFollowedTheStop() throws Exception {
+        deadCommands(2);
+        String job = start(COMMANDS);
+        awaitPending(1);
+        jobs.close();
+        jobs.stop(job, "first");
+        tables.updateCommand(1, "attempts = 1, failed_at = now()");
+
+        jobs.resume(job, "first");
+
+        await().atMost(Duration.ofSeconds(30)).until(() -> jobs.get(job).state() == State.CAME_BACK);
+        assertThat(tables.column(2, "status")).isEqualTo("DEAD");
+    }
+
+    @Test
+    void lockedCommandKeepsLaterRowsOfItsKeyBack(Stack stack) throws Exception {
+        for (int n = 1; n <= 2; n++) {
+            tables.insertCommand(n, "DEAD", null, "now()");
+            tables.setPlace(n, "k", n);
+            dlq.addAt(COMMANDS, id(n), tables.config.ceSource(), n, "{}");
+        }
+        try (Connection lock = stack.connect();
+                Statement statement = lock.createStatement()) {
+            lock.setAutoCommit(false);
+            statement.execute("SELECT FROM tailrace.internal_command WHERE id = '" + id(1) + "' FOR UPDATE");
+
+            var report = admin.replay(COMMANDS, DeadLetterFilter.ALL, new Replay.OperatorRequest("1", "first", false));
+
+            assertThat(report.count(Replay.Outcome.RUNNING)).isEqualTo(2);
+        }
+        assertThat(tables.column(2, "status")).isEqualTo("DEAD");
     }
 
     private void storeAsKilledDuringStep(String id) {
