@@ -69,6 +69,9 @@ public final class ExecutorConsumer implements AutoCloseable {
     /** Added partitions are noticed within this time. */
     private static final int METADATA_MAX_AGE_MILLIS = 5_000;
 
+    /** Also bounds the wait for a join that a restarting coordinator never answers. Handlers run on other threads. */
+    private static final int MAX_POLL_INTERVAL_MILLIS = 60_000;
+
     private static final int MAX_POLL_RECORDS = 500;
 
     private static final int DEFAULT_SESSION_TIMEOUT_MILLIS = 10_000;
@@ -210,6 +213,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         settings.put(
                 ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,
                 Math.toIntExact(heartbeatInterval(config).toMillis()));
+        settings.putIfAbsent(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, MAX_POLL_INTERVAL_MILLIS);
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 100);
         settings.putIfAbsent(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, MAX_PARTITION_FETCH_BYTES);
