@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -285,10 +286,10 @@ public final class EmbeddedBroker extends EmbeddedServer {
     }
 
     private static String rootMessage(Throwable error) {
-        Throwable cause = error;
-        for (Throwable next = cause.getCause(); next != null; next = next.getCause()) {
-            cause = next;
+        String message = error.toString();
+        for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+            message = Objects.requireNonNullElse(cause.getMessage(), message);
         }
-        return String.valueOf(cause.getMessage());
+        return message;
     }
 }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs an executor, and optionally the engine and the router, inside an application. It opens no port, handles no signal and never ends the JVM. Thread-safe.
  *
- * <p>A start throws {@link InvalidConfigException} or {@link StartRefused} if an operator must act. It does not migrate the database.
+ * <p>A start throws {@link InvalidConfigException} or {@link io.tailrace.contract.StartRefused} if an operator must act. It does not migrate the database.
  */
 public final class Tailrace implements AutoCloseable {
 
