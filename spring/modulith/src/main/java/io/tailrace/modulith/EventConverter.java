@@ -6,8 +6,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.expression.BeanFactoryResolver;
@@ -30,6 +33,12 @@ final class EventConverter {
     private static final String TARGET_HEADER = "kafka_topic";
     private static final String KEY_HEADER = "kafka_messageKey";
 
+    /** Routes by {@code @Externalized} alone. */
+    private static final EventExternalizationConfiguration ANNOTATIONS =
+            EventExternalizationConfiguration.externalizing()
+                    .select(event -> true)
+                    .build();
+
     private final EventExternalizationConfiguration configuration;
     private final EventSerializer serializer;
     private final StandardEvaluationContext expressions = new StandardEvaluationContext();
@@ -42,17 +51,23 @@ final class EventConverter {
 
     Event convert(Object published) {
         RoutingTarget target = configuration.determineTarget(published);
-        BrokerRouting routing = BrokerRouting.of(target, expressions);
         Object mapped = configuration.map(published);
+        List<RoutingTarget> declared =
+                List.of(ANNOTATIONS.determineTarget(published), ANNOTATIONS.determineTarget(mapped));
         Map<String, String> headers = headers(mapped);
         String topic = headers.remove(TARGET_HEADER);
         String key = headers.remove(KEY_HEADER);
-        // For a target expression without a key, BrokerRouting would return the expression's text as the key.
-        if (key == null && target.getKey() != null) {
-            key = routing.getKey(mapped);
+        if (topic == null) {
+            topic = routing(declared, each -> each.getTarget().equals(target.getTarget()))
+                    .map(routing -> routing.getTarget(mapped))
+                    .orElse(target.getTarget());
         }
-        Event event = Event.of(name(topic == null ? routing.getTarget(mapped) : topic, published.getClass()))
-                .headers(headers);
+        String keyText = target.getKey();
+        if (key == null && keyText != null) {
+            Optional<BrokerRouting> routing = routing(declared, each -> keyText.equals(each.getKey()));
+            key = routing.isPresent() ? routing.get().getKey(mapped) : keyText;
+        }
+        Event event = Event.of(name(topic, published.getClass())).headers(headers);
         if (key != null && !key.isEmpty()) {
             event = event.key(key);
         }
@@ -60,6 +75,11 @@ final class EventConverter {
         return body instanceof byte[] bytes
                 ? event.binary(bytes, "application/octet-stream")
                 : event.json(body.toString());
+    }
+
+    /** Only text from an annotation is evaluated. A routing function may return user data, and an expression can run any code. */
+    private Optional<BrokerRouting> routing(List<RoutingTarget> declared, Predicate<RoutingTarget> hasText) {
+        return declared.stream().filter(hasText).findFirst().map(target -> BrokerRouting.of(target, expressions));
     }
 
     /** Returns the target, with the type's name inserted if the target has one segment before its version. */

@@ -6,25 +6,32 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.client.Event;
 import java.util.Collections;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.messaging.support.MessageBuilder;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.EventExternalizationConfiguration.Router;
+import org.springframework.modulith.events.Externalized;
 import org.springframework.modulith.events.RoutingTarget;
 import org.springframework.modulith.events.core.EventSerializer;
 
 class EventConverterTest {
     private static final Event EXPECTED = Event.of("tax.vat-rate-changed").json("19");
 
+    @Externalized("#{@topic}::#{#this + 1}")
     record VATRateChanged(int rate) {}
+
+    @Externalized("tax.mapped::#{country}")
+    public record Mapped(@Nullable String country) {}
 
     static class IdentitySerializer implements EventSerializer {
         @Override
         public Object serialize(Object event) {
-            return event;
+            return event instanceof Mapped ? 0 : event;
         }
 
         @Override
@@ -58,10 +65,34 @@ class EventConverterTest {
     void omitsAbsentKeysAndHeaders() {
         var target = RoutingTarget.forTarget("#{@topic}");
         assertThat(convert(route(target.withoutKey()))).isEqualTo(EXPECTED);
-        assertThat(convert(route(target.andKey("#{null}")))).isEqualTo(EXPECTED);
         assertThat(convert(route(target.andKey("")))).isEqualTo(EXPECTED);
         assertThat(convert(tax().headers(event -> Collections.singletonMap("region", null))))
                 .isEqualTo(EXPECTED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"#{6 * 7}", "a#{@topic}", "#{"})
+    void computedKeysStayText(String key) {
+        assertThat(convert(tax().routeKey(VATRateChanged.class, event -> key))).isEqualTo(EXPECTED.key(key));
+        assertThat(convert(route(RoutingTarget.forTarget("#{@topic}").andKey(key))))
+                .isEqualTo(EXPECTED.key(key));
+    }
+
+    @Test
+    void computedTargetsStayText() {
+        assertThatThrownBy(
+                        () -> convert(route(RoutingTarget.forTarget("#{'tax'}").withoutKey())))
+                .hasMessageContaining("no valid event name");
+    }
+
+    @Test
+    void evaluatesAnnotationOfMappedEventOnce() {
+        Router router = EventExternalizationConfiguration.externalizing().selectByType(VATRateChanged.class);
+        Mapped keyed = new Mapped("#{1}");
+        assertThat(convert(router.mapping(event -> keyed).routeMapped()))
+                .isEqualTo(Event.of("tax.mapped").json("0").key("#{1}"));
+        assertThat(convert(router.mapping(event -> new Mapped(null)).routeMapped()))
+                .isEqualTo(Event.of("tax.mapped").json("0"));
     }
 
     @Test
