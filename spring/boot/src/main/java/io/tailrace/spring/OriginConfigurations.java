@@ -5,6 +5,7 @@ import io.micrometer.tracing.Tracer;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.handler.RunningCommand;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -40,18 +41,24 @@ final class OriginConfigurations {
                 // A comma would split one authority into two roles.
                 String roles = user.getAuthorities().stream()
                         .map(authority -> Objects.toString(authority.getAuthority(), ""))
-                        .filter(role -> !role.isEmpty() && !role.contains(",") && role.length() <= Origin.MAX_ROLES)
+                        .filter(role -> !role.isEmpty() && !role.contains(",") && isStorable(role, Origin.MAX_ROLES))
                         .collect(Collectors.joining(","));
-                // A long name must not fail the transaction, and a shortened one could be another user's.
+                // A name must not fail the transaction, and an altered one could be another user's.
                 String name = user.getName();
                 return new Origin(
                         null,
-                        name == null || name.length() > Origin.MAX_ID ? null : name,
+                        name != null && isStorable(name, Origin.MAX_ID) ? name : null,
                         roles.isEmpty() ? null : roles,
                         null,
                         null,
                         null);
             };
+        }
+
+        private static boolean isStorable(String text, int maxLength) {
+            return text.length() <= maxLength
+                    && text.indexOf('\0') < 0
+                    && StandardCharsets.UTF_8.newEncoder().canEncode(text);
         }
     }
 

@@ -28,6 +28,8 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -69,6 +71,36 @@ class TailraceTemplateTest {
                             .hasSize(rollBack ? 0 : 1);
                 }
             }
+        }
+    }
+
+    @Test
+    void unstorableUserAndAuthoritiesDoNotFailTheTransaction(Stack stack) throws Exception {
+        migrate(stack);
+        try (var connection = stack.connect();
+                var context = new AnnotationConfigApplicationContext()) {
+            var source = new SingleConnectionDataSource(connection, true);
+            var manager = new DataSourceTransactionManager(source);
+            context.registerBean(DataSource.class, () -> source);
+            context.registerBean(PlatformTransactionManager.class, () -> manager);
+            context.register(Application.class);
+            context.refresh();
+            for (String text : List.of("x".repeat(513), "a\0", "a" + Character.MIN_HIGH_SURROGATE)) {
+                String[] authorities = (text + ",ROLE_A".repeat(1000)).split(",", -1);
+                SecurityContextHolder.getContext()
+                        .setAuthentication(new TestingAuthenticationToken(text, "", authorities));
+                var id = new TransactionTemplate(manager)
+                        .execute(status ->
+                                context.getBean(TailraceTemplate.class).publish(EVENT));
+                assertThat(new JdbcTemplate(source)
+                                .queryForObject(
+                                        "SELECT user_roles FROM tailrace.outbox WHERE id = ? AND user_id IS NULL",
+                                        String.class,
+                                        id))
+                        .isEqualTo("ROLE_A" + ",ROLE_A".repeat(72));
+            }
+        } finally {
+            SecurityContextHolder.clearContext();
         }
     }
 
