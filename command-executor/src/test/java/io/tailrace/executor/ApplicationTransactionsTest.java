@@ -168,6 +168,30 @@ class ApplicationTransactionsTest {
         }
     }
 
+    @Test
+    @Tag("long")
+    void stalePlanUsesAttemptAndReplacesManagedConnection(Stack stack) throws Exception {
+        try (SessionFactory sessions = sessionFactory();
+                ExecutorFixture fixture = ExecutorFixture.open(stack, ExecutorTestConfigs.executor(1))) {
+            Set<Integer> backends = ConcurrentHashMap.newKeySet();
+            Handlers handlers = Handlers.builder()
+                    .transactions(pool -> new HibernateTransaction(sessions, pool.getConnection()))
+                    .add(EffectHandlers.handler("ship", command -> {
+                        backends.add(Sql.one(command.connection(), "SELECT pg_backend_pid()", row -> row.getInt(1)));
+                        throw new SQLException("cached plan must not change result type", "0A000");
+                    }))
+                    .build();
+            fixture.executor(fixture.config, new SimpleMeterRegistry(), handlers);
+
+            UUID id = fixture.sendDue("ship", "o-1");
+            fixture.dispatch(fixture.replyRecordsTo(id, 1).get(0));
+
+            assertThat(fixture.repliesTo(id, 2).get(1)).containsEntry("tailrace-attempt", "2");
+            assertThat(fixture.row(id).get("last_error")).contains("cached plan");
+            assertThat(backends).hasSize(2);
+        }
+    }
+
     private static TailraceConfig prepareSubscription(ExecutorFixture fixture) throws SQLException {
         fixture.stack.execute(
                 "CREATE TABLE invoice (id uuid, total int CONSTRAINT positive CHECK (total > 0))",

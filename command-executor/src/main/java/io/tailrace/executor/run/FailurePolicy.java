@@ -80,7 +80,7 @@ final class FailurePolicy {
             if (thrown == HandlerErrorKind.TIMEOUT || rollbackKind == HandlerErrorKind.TIMEOUT) {
                 return retryOrGiveUp(timeout(inputs, run.thrown() != null ? run.thrown() : rollbackError), inputs);
             }
-            // An application's pool may close the connection because of the handler's own error.
+            // A transaction manager's connection is closed after this error of the handler.
             boolean ownError = run.thrown() != null && HandlerErrorKind.requiresNewConnection(run.thrown());
             if (rollbackKind == HandlerErrorKind.CONNECTION_LOST && !ownError) {
                 return new RowDecision.ClaimAgain(BackoffReason.LOST);

@@ -106,8 +106,13 @@ public final class RowWorker implements QueueProcessor {
         if (outcome.isSuccess()) {
             return complete(connection, batch, claim, run.probe());
         }
+        boolean stale = outcome.thrown() != null && HandlerErrorKind.requiresNewConnection(outcome.thrown());
+        if (stale && ManagedConnection.isManaged(connection)) {
+            // The rollback returns it to an unknown pool, which replaces only broken connections.
+            connection.abort(Runnable::run);
+        }
         RowResult result = fail(connection, batch, claim, outcome, run.probe());
-        if (outcome.thrown() != null && HandlerErrorKind.requiresNewConnection(outcome.thrown())) {
+        if (stale && !ManagedConnection.isManaged(connection)) {
             context.pool().evictConnection(connection);
         }
         return result;
