@@ -90,7 +90,7 @@ public final class CdcEngine implements Part {
     /** Whether the caller of {@link #start} still waits for the first outcome. */
     private volatile boolean callerWaiting = true;
 
-    // Lets close() check whether a run may still hold the slot.
+    // Set until the run has stopped, because it may hold the slot.
     private volatile @Nullable EngineRun currentRun;
 
     /** Creates an engine that halts the JVM if Debezium does not stop in time. */
@@ -214,6 +214,10 @@ public final class CdcEngine implements Part {
             while (!isClosing()) {
                 long startNanos = System.nanoTime();
                 String failure = acquireLeaseAndRun();
+                if (currentRun != null) {
+                    state.transitionTo(Health.State.FAILED, "Debezium did not stop; restart the process");
+                    return;
+                }
                 if (isClosing()) {
                     break;
                 }

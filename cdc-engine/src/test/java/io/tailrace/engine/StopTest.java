@@ -192,6 +192,30 @@ class StopTest {
         }
     }
 
+    @Test
+    @Tag("long")
+    void staysFailedIfProcessOutlivesStuckDebezium(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        BlockingClock clock = new BlockingClock();
+        String leases =
+                " FROM pg_locks JOIN pg_database d ON d.oid = database WHERE locktype = 'advisory' AND datname = current_database()";
+        try (EngineFixture fixture = new EngineFixture(stack, EngineFixture.config(stack), clock).started()) {
+            fixture.awaitState(Health.State.READY);
+            clock.block();
+            stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('in.batch')");
+            await().atMost(EngineFixture.TIMEOUT).until(clock::hasBlockedThread);
+            stack.execute("SELECT pg_terminate_backend(pid)" + leases);
+            await().atMost(EngineFixture.TIMEOUT).until(() -> fixture.haltCount.get() > 0);
+            clock.release();
+
+            fixture.awaitState(Health.State.FAILED);
+            assertThat(fixture.engine.health().detail()).contains("restart the process");
+            assertThat(EngineFixture.query(stack, "SELECT count(*)" + leases)).isEqualTo("0");
+        } finally {
+            clock.release();
+        }
+    }
+
     /** A clock that blocks Debezium's thread uninterruptibly in the middle of a batch. */
     private static final class BlockingClock extends Clock {
 
@@ -213,8 +237,10 @@ class StopTest {
 
         @Override
         public Instant instant() {
-            String thread = Thread.currentThread().getName();
-            if (blocking && !thread.equals("main") && !thread.startsWith("tailrace-watch-")) {
+            if (blocking
+                    && StackWalker.getInstance()
+                            .walk(frames -> frames.anyMatch(
+                                    frame -> frame.getClassName().startsWith("io.debezium.")))) {
                 blockedThreads.incrementAndGet();
                 boolean interrupted = false;
                 while (released.getCount() > 0) {
