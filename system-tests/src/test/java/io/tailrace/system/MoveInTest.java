@@ -213,6 +213,48 @@ class MoveInTest {
         }
     }
 
+    @Test
+    @Tag("long")
+    void ownerMovesPartitionedTableAndApplicationAddsPartitions(Stack stack) throws Exception {
+        DebeziumWorker debezium = stoppedConnector(stack);
+        String owner = debezium.slot("owner");
+        String application = debezium.slot("app");
+        String engine = debezium.slot("engine");
+        stack.execute("""
+                CREATE ROLE %2$s; CREATE ROLE %1$s LOGIN REPLICATION IN ROLE %2$s; CREATE ROLE %3$s LOGIN REPLICATION;
+                GRANT CREATE ON DATABASE "%4$s" TO %1$s, %2$s; GRANT CREATE ON SCHEMA public TO %2$s;
+                DROP PUBLICATION events; DROP TABLE events; SET LOCAL ROLE %2$s;
+                CREATE TABLE events (%5$s) PARTITION BY LIST (id);
+                CREATE TABLE events_1 PARTITION OF events FOR VALUES IN (1);
+                CREATE PUBLICATION events FOR TABLE events WITH (publish_via_partition_root)
+                """.formatted(owner, application, engine, stack.database(), COLUMNS));
+        String topic = stack.createTopic("orders", 1);
+        try (TestPipeline pipeline = TestPipeline.unmigrated(stack, settings -> settings.with("source.user", owner));
+                Connection connection = stack.connect()) {
+            pipeline.run("db migrate");
+            stack.execute("GRANT USAGE ON SCHEMA tailrace TO %1$s; GRANT SELECT, UPDATE ON tailrace.source TO %1$s"
+                    .formatted(engine));
+            moveByAdvancingSlot(pipeline, debezium);
+            pipeline.run(debezium.moveIn("events"));
+            pipeline.run("db migrate");
+            pipeline.run("db check");
+
+            Sql.run(connection, "SET ROLE " + application);
+            Sql.run(connection, """
+                    CREATE TABLE events_2 PARTITION OF events FOR VALUES IN (2);
+                    CREATE TABLE events_3 (payload text, aggregateid text, aggregatetype text, id bigint NOT NULL);
+                    ALTER TABLE events ATTACH PARTITION events_3 FOR VALUES IN (3);
+                    INSERT INTO events_1 VALUES (1, 'orders', 'k');
+                    INSERT INTO events VALUES (3, 'orders', 'k'), (2, 'orders', 'k')""");
+            pipeline.configure(settings -> settings.with("source.user", engine))
+                    .start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+
+            assertThat(stack.reader().awaitCount(3, TIMEOUT, topic))
+                    .map(record -> String.valueOf(TopicReader.header(record, "id")))
+                    .containsExactly("1", "3", "2");
+        }
+    }
+
     /** Freezes the connector just before the switch, and ends the move just after it. */
     private void interruptMoveWithBacklog(TestPipeline pipeline, DebeziumWorker debezium, ChildJvm worker)
             throws Exception {

@@ -180,8 +180,7 @@ public final class ChangeOver {
     private void install() throws SQLException {
         // Inserts queue behind a waiting lock.
         Sql.run(connection, "SET LOCAL lock_timeout = '2s'");
-        String owner = text(
-                "SELECT relowner::regrole FROM pg_class WHERE oid = ?::regclass", tables.qualified(tables.outbox()));
+        String owner = ownerOf(tables.qualified(tables.outbox()));
         Sql.run(connection, """
                 CREATE TABLE IF NOT EXISTS %1$s (id uuid PRIMARY KEY, slot text NOT NULL, definition text NOT NULL, awaited_lsn pg_lsn);
                 ALTER TABLE %1$s OWNER TO %2$s;
@@ -208,6 +207,8 @@ public final class ChangeOver {
                 REVOKE ALL ON FUNCTION %1$s FROM PUBLIC;
                 CREATE OR REPLACE TRIGGER %3$s AFTER INSERT ON %4$s FOR EACH ROW EXECUTE FUNCTION %1$s;
                 ALTER TABLE %4$s ENABLE ALWAYS TRIGGER %3$s""".formatted(function, owner, OutboxTable.TRIGGER, table.qualified()));
+        // A new partition gets a copy of the trigger, for which its creator needs this right.
+        Sql.run(connection, "GRANT EXECUTE ON FUNCTION %s TO %s".formatted(function, ownerOf(table.qualified())));
         if (!table.isMoved()) {
             // Unlike DROP TABLE, this works for all kinds of publication, and a restarted connector does not undo it.
             Sql.run(
@@ -218,6 +219,10 @@ public final class ChangeOver {
                     "UPDATE " + definitions + " SET awaited_lsn = pg_current_wal_insert_lsn() WHERE id = ?::uuid",
                     id);
         }
+    }
+
+    private String ownerOf(String qualified) throws SQLException {
+        return text("SELECT relowner::regrole FROM pg_class WHERE oid = ?::regclass", qualified);
     }
 
     private void awaitConnector(String lsn, Duration timeout, String consequence) throws SQLException {
