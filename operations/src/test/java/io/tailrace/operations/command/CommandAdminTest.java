@@ -2,6 +2,7 @@ package io.tailrace.operations.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.redact.SecretPaths;
@@ -78,6 +79,18 @@ class CommandAdminTest {
         assertThat(commands.find(PENDING).toString()).doesNotContain("4711");
         assertThat(commands.payload(PENDING, SecretPaths.NONE)).contains("{\"card\":\"4711\"}");
         assertThat(commands.payload(PENDING, SecretPaths.of(List.of("card")))).contains("{\"card\":null}");
+    }
+
+    @Test
+    void countsWithoutRightsOnPauses() throws Exception {
+        String role = stack.database() + "_reader";
+        stack.execute(
+                "CREATE ROLE %1$s LOGIN; GRANT USAGE ON SCHEMA tailrace TO %1$s; GRANT SELECT ON tailrace.internal_command TO %1$s"
+                        .formatted(role));
+        SourceConfig source = config.source();
+        CommandAdmin reader = new CommandAdmin(new SourceConfig(
+                source.host(), source.port(), source.database(), role, source.password(), "disable", source.tables()));
+        assertThat(reader.countDetailed(Optional.empty())).isEqualTo(commands.countDetailed(Optional.empty()));
     }
 
     @Test
