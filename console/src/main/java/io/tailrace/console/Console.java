@@ -76,13 +76,13 @@ public final class Console implements AutoCloseable {
     }
 
     private void register(Routes routes) {
-        new FlowPage(backend).register(routes);
         new CommandPages(backend).register(routes);
         new NamesPage(backend).register(routes);
         DeadLetterPages.register(routes, backend);
         ReplayPages.register(routes, backend);
         LogPage.register(routes, backend);
-        RowPages.register(routes, backend);
+        RowPages rows = RowPages.register(routes, backend);
+        new FlowPage(backend, rows).register(routes);
     }
 
     public Response handle(Request request) {

@@ -27,6 +27,8 @@ import io.tailrace.operations.status.FlowReport.State;
 import io.tailrace.operations.status.KafkaProgress;
 import io.tailrace.operations.status.StatusCollector;
 import io.tailrace.operations.status.StatusCollector.SlotState;
+import io.tailrace.operations.trace.RowProgress;
+import io.tailrace.operations.trace.WaitingKey;
 import j2html.tags.DomContent;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 
 /** The home page: the state of each part, what needs an operator, and charts. Thread-safe. */
 public final class FlowPage {
@@ -50,6 +53,7 @@ public final class FlowPage {
     private static final int MAX_FINDINGS = 5;
 
     private final Backend backend;
+    private final RowPages rows;
     private final TailraceConfig config;
     private final Chart rate = new Chart("Rate of capture", FlowPage::perSecond, MAX_SAMPLE_AGE);
     private final Chart lag = new Chart("Lag in Kafka", FlowPage::seconds, MAX_SAMPLE_AGE);
@@ -62,7 +66,8 @@ public final class FlowPage {
     /** @param rates by stage name; empty without a recent earlier sample */
     private record Sample(KafkaProgress progress, Map<String, Double> rates) {}
 
-    public FlowPage(Backend backend) {
+    public FlowPage(Backend backend, RowPages rows) {
+        this.rows = rows;
         this.backend = backend;
         this.config = backend.config();
     }
@@ -90,6 +95,7 @@ public final class FlowPage {
 
         List<DomContent> findings = new ArrayList<>();
         report.culprits().stream().skip(1).map(FlowPage::cause).forEach(findings::add);
+        addKeys(visit, findings);
         config.channels().forEach(channel -> addDeadLetters(visit, channel, findings));
         SourceChoice.all(backend).forEach(source -> addPauses(visit, source, findings));
         List<DomContent> notes = new ArrayList<>();
@@ -182,6 +188,27 @@ public final class FlowPage {
 
     private static DomContent fact(String name, Optional<String> value) {
         return Ui.fact(name, text(value.orElse("not known")));
+    }
+
+    /** The router's offsets do not show these rows, because it has already read them. */
+    private void addKeys(Visit visit, List<DomContent> findings) {
+        List<Snapshot<WaitingKey.Listing>> parts = new ArrayList<>(List.of(rows.eventKeys(Optional.empty())));
+        config.sources().forEach(source -> parts.add(rows.tableKeys(source, Optional.empty())));
+        Map<RowProgress.State, Long> counts = parts.stream()
+                .flatMap(part -> visit.read(part).stream())
+                .flatMap(part -> part.keys().stream())
+                .collect(Collectors.groupingBy(key -> key.head().progress().state(), Collectors.counting()));
+        for (RowProgress.State state : List.of(RowProgress.State.STOPPED, RowProgress.State.UNDELIVERABLE)) {
+            long count = counts.getOrDefault(state, 0L);
+            if (count > 0) {
+                String keys = "At least " + Ui.number(Math.min(count, Ui.MAX_COUNT))
+                        + (count == 1 ? " key is " : " keys are ");
+                String reason = state == RowProgress.State.STOPPED
+                        ? "stopped at a dead letter"
+                        : "waiting for a destination topic";
+                findings.add(Ui.notice(Tone.BAD, Ui.link(keys + reason, "keys", Map.of())));
+            }
+        }
     }
 
     private void addDeadLetters(Visit visit, String channel, List<DomContent> findings) {

@@ -14,6 +14,7 @@ import static j2html.TagCreator.pre;
 import static j2html.TagCreator.text;
 
 import io.tailrace.console.data.Backend;
+import io.tailrace.console.data.Snapshot;
 import io.tailrace.console.web.Page;
 import io.tailrace.console.web.Request;
 import io.tailrace.console.web.Routes;
@@ -47,10 +48,19 @@ public final class RowPages {
         this.tracer = new RowTracer(backend.config(), backend.deadLetters());
     }
 
-    public static void register(Routes routes, Backend backend) {
+    public static RowPages register(Routes routes, Backend backend) {
         RowPages pages = new RowPages(backend);
         routes.page("row", pages::row);
         routes.page("keys", pages::keys);
+        return pages;
+    }
+
+    Snapshot<WaitingKey.Listing> tableKeys(SourceConfig source, Optional<String> key) {
+        return backend.fromDatabase(source, List.of("keys", key), () -> tracer.tableKeys(source, key));
+    }
+
+    Snapshot<WaitingKey.Listing> eventKeys(Optional<String> key) {
+        return backend.fromKafka(List.of("keys", key), () -> tracer.eventKeys(key));
     }
 
     private Page row(Visit visit) {
@@ -154,11 +164,9 @@ public final class RowPages {
         Optional<String> key = request.parameter("key");
         List<WaitingKey.Listing> parts = new ArrayList<>();
         for (SourceConfig source : backend.config().sources()) {
-            visit.read(backend.fromDatabase(source, List.of("keys", key), () -> tracer.tableKeys(source, key)))
-                    .ifPresent(parts::add);
+            visit.read(tableKeys(source, key)).ifPresent(parts::add);
         }
-        visit.read(backend.fromKafka(List.of("keys", key), () -> tracer.eventKeys(key)))
-                .ifPresent(parts::add);
+        visit.read(eventKeys(key)).ifPresent(parts::add);
         WaitingKey.Listing all = WaitingKey.Listing.merge(parts);
         String none =
                 parts.size() > backend.config().sources().size() ? "No key waits." : "No waiting key is known yet.";

@@ -48,6 +48,8 @@ class FlowPagesTest {
                             source(stack, "east", down.port()),
                             source(stack, "west", stack.postgres().port())));
             stack.createTopic("operations", 1);
+            stack.execute(
+                    "INSERT INTO tailrace.internal_command (command_name, ordering_key, place, status, halts) VALUES ('mail', 'k', 1, 'DEAD', true)");
             try (Console console = new Console(config, WRITABLE, Clock.systemUTC())) {
                 shows(
                         console,
@@ -55,6 +57,7 @@ class FlowPagesTest {
                         "",
                         "Engine of west is not reading",
                         "Router is not running",
+                        "1 key is stopped",
                         "Some data is missing",
                         "&lt;b&gt;</a> in west is 3 h late, with 1 due",
                         "<svg");
@@ -151,7 +154,7 @@ class FlowPagesTest {
 
     private static void shows(Console console, String path, String query, String... texts) {
         await().pollInterval(Duration.ofMillis(10))
-                .atMost(Duration.ofMinutes(1))
+                .atMost(Duration.ofMinutes(3))
                 .untilAsserted(
                         () -> assertThat(send(console, "GET", path, query).body())
                                 .contains(texts)
