@@ -1,6 +1,7 @@
 package io.tailrace.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
@@ -111,6 +112,12 @@ class RollingUpgradeTest {
             insert(2);
             Matcher kafka = Pattern.compile("bootstrap-servers: (\\S+)").matcher(config());
             assertThat(kafka.find()).isTrue();
+            await("the topic exists")
+                    .atMost(START_TIMEOUT)
+                    .ignoreException(IllegalStateException.class)
+                    .until(() -> !TopicReader.on(kafka.group(1))
+                            .read("dev.events.shop")
+                            .isEmpty());
             assertThat(TopicReader.on(kafka.group(1)).awaitCount(2, START_TIMEOUT, "dev.events.shop"))
                     .extracting(record -> TopicReader.text(record.value()))
                     .containsExactly("1", "2");
