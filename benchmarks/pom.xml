@@ -49,6 +49,10 @@
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-console</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
       <artifactId>cli</artifactId>
     </dependency>
     <!-- For the capture comparison: Debezium, run as in Debezium Server. -->

@@ -1,5 +1,6 @@
 package io.tailrace.benchmarks;
 
+import io.tailrace.benchmarks.growth.ConsoleBenchmark;
 import io.tailrace.benchmarks.growth.GrowthBenchmark;
 import io.tailrace.benchmarks.profile.ProfileCommand;
 import picocli.CommandLine;
@@ -15,6 +16,7 @@ import picocli.CommandLine.Command;
             LatencyBenchmark.class,
             CommandsBenchmark.class,
             GrowthBenchmark.class,
+ConsoleBenchmark.class,
             ProfileCommand.class
         },
         mixinStandardHelpOptions = true)

@@ -1,5 +1,6 @@
 package io.tailrace.benchmarks.growth;
 
+import java.sql.SQLException;
 import io.tailrace.benchmarks.contender.Contender.OutboxKind;
 import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.contender.TailracePipeline;
@@ -27,7 +28,7 @@ enum GrowthItem {
     BACKLOG("events", 30_000, 300_000) {
         @Override
         void measure(GrowthTrial trial, int size) throws Exception {
-            trial.sql.execute(ASYNCHRONOUS, RowSql.fill(OutboxKind.TAILRACE, size, 100));
+            writeEvents(trial, size);
             try (TailracePipeline pipeline = trial.pipeline(Map.of())) {
                 trial.measureStart("start and route", pipeline, ROUTED, size);
             }
@@ -37,7 +38,7 @@ enum GrowthItem {
     DEAD_LETTERS("dead letters", 10_000, 100_000) {
         @Override
         void measure(GrowthTrial trial, int size) throws Exception {
-            trial.sql.execute(ASYNCHRONOUS, RowSql.fill(OutboxKind.TAILRACE, size, 100));
+            writeEvents(trial, size);
             try (TailracePipeline pipeline = trial.pipeline(withoutRoutes("continue"))) {
                 trial.measureStart("start and give up", pipeline, "tailrace.router.dead.letters", size);
             }
@@ -71,12 +72,7 @@ enum GrowthItem {
     WAITING("scheduled commands", 100_000, 1_000_000) {
         @Override
         void measure(GrowthTrial trial, int size) throws Exception {
-            long tomorrow = ResourceUsage.nowMicros() + TimeUnit.DAYS.toMicros(1);
-            trial.sql.execute(
-                    ASYNCHRONOUS,
-                    RowSql.inTransactions(
-                            0, size, 100, RowSql.schedule("generate_series(number, number + 99) n", tomorrow, 1000)),
-                    "ANALYZE");
+            scheduleForTomorrow(trial, size);
             try (TailracePipeline pipeline = trial.pipeline(Map.of())) {
                 trial.measureStart("start and store", pipeline, SCHEDULED, size);
             }
@@ -169,11 +165,11 @@ enum GrowthItem {
 
     private static final String ASYNCHRONOUS = "SET synchronous_commit = off";
     private static final String EVENTS = "outbox (event_name, ordering_key, payload) SELECT 'sales.order-placed'";
-    private static final String COMMANDS =
+    static final String COMMANDS =
             "internal_command (command_name, ordering_key, payload) SELECT 'send-reminder'";
     private static final String ROUTED = "tailrace.router.routed";
     private static final String SCHEDULED = "tailrace.router.scheduled.commands";
-    private static final String PROCESSED = "tailrace.executor.processed";
+    static final String PROCESSED = "tailrace.executor.processed";
 
     /** Commands that show that all partitions are served, or how late. */
     private static final int PROBES = 500;
@@ -198,8 +194,17 @@ enum GrowthItem {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
+static void writeEvents(GrowthTrial trial, int size) throws SQLException {trial.sql.execute(ASYNCHRONOUS, RowSql.fill(OutboxKind.TAILRACE, size, 100));}
+
+static void scheduleForTomorrow(GrowthTrial trial, int size) throws SQLException {long tomorrow = ResourceUsage.nowMicros() + TimeUnit.DAYS.toMicros(1);
+            trial.sql.execute(
+                    ASYNCHRONOUS,
+                    RowSql.inTransactions(
+                            0, size, 100, RowSql.schedule("generate_series(number, number + 99) n", tomorrow, 1000)),
+                    "ANALYZE");}
+
     /** Settings under which every event becomes a dead letter at its first attempt. */
-    private static Map<String, String> withoutRoutes(String onDeadLetter) {
+    static Map<String, String> withoutRoutes(String onDeadLetter) {
         return Map.of(
                 "router.routes.default",
                 "none",
@@ -209,7 +214,7 @@ enum GrowthItem {
                 onDeadLetter);
     }
 
-    private static String insert(String into, String key, String payload, int rows) {
+    static String insert(String into, String key, String payload, int rows) {
         return "INSERT INTO tailrace.%s, 'order-' || %s, (%s)::json FROM %s"
                 .formatted(into, key, payload, numbers(rows));
     }

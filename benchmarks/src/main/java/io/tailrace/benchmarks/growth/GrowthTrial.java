@@ -35,7 +35,10 @@ final class GrowthTrial {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
-    final SqlRunner sql;
+/** Connects to another database of the same server. */
+final SqlRunner server;
+
+final SqlRunner sql; final DatabaseSetup setup;
     final GrowthProcess process;
     private final BenchmarkDatabase database;
     private final ConfigTree config;
@@ -50,16 +53,17 @@ final class GrowthTrial {
         this.process = process;
         this.database = new BenchmarkDatabase(name);
         this.sql = new SqlRunner(process.servers().jdbcUrl(database));
-        this.config = new ConfigTree(
+this.server = new SqlRunner(process.servers().jdbcUrl(BenchmarkDatabase.MEASURED));this.setup = new DatabaseSetup(database, OutboxKind.COMMANDS, sql);this.config = new ConfigTree(
                 process.servers().postgresPort(), name, process.servers().bootstrapServers());
         this.configFile = process.directory().resolve(name + ".yml");
     }
 
     /** Returns the {@link #COLUMNS} of each step. */
     Map<String, List<Double>> run(GrowthItem item, int size) throws Exception {
-        SqlRunner server = new SqlRunner(process.servers().jdbcUrl(BenchmarkDatabase.MEASURED));
+        run(() -> item.measure(this, size)); return figures; }
+
+void run(Step workload) throws Exception {
         server.execute("CREATE DATABASE " + database.name());
-        DatabaseSetup setup = new DatabaseSetup(database, OutboxKind.COMMANDS, sql);
         setup.create();
         setup.clearBacklog();
         setup.resetSlot();
@@ -67,10 +71,9 @@ final class GrowthTrial {
             topics.reset(Set.of(), List.of(database.routedTopic()));
         }
         new ObjectMapper().writeValue(configFile.toFile(), config.root());
-        item.measure(this, size);
+        workload.run();
         setup.clearBacklog();
         server.execute("DROP DATABASE " + database.name() + " WITH (FORCE)");
-        return figures;
     }
 
     TailraceConfig config() {

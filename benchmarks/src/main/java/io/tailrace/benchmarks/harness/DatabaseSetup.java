@@ -34,10 +34,13 @@ public record DatabaseSetup(BenchmarkDatabase database, OutboxKind outbox, SqlRu
     /** Empties the tables and makes later drains start at the current WAL position. */
     public void clearBacklog() throws SQLException {
         dropSlot(slot());
-        dropSlot(templateSlot());
         for (String table : RowSql.tables(outbox)) {
             sql.execute("TRUNCATE " + table + " RESTART IDENTITY");
         }
+skipBacklog(); }
+
+/** Makes later drains start at the current WAL position. */
+public void skipBacklog() throws SQLException { dropSlot(templateSlot());
         sql.execute("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(templateSlot()));
     }
 
