@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
             LatencyBenchmark.class,
             CommandsBenchmark.class,
             GrowthBenchmark.class,
-ConsoleBenchmark.class,
+            ConsoleBenchmark.class,
             ProfileCommand.class
         },
         mixinStandardHelpOptions = true)

@@ -22,7 +22,8 @@ final class ConsoleTabs implements AutoCloseable {
     /** The refresh interval of the console's script. */
     static final Duration REFRESH = Duration.ofSeconds(5);
 
-    private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient client =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Console console;
     private final ConsoleServer server;
 

@@ -1,8 +1,6 @@
 package io.tailrace.benchmarks.growth;
 
-import java.util.Arrays;
 import io.tailrace.benchmarks.contender.CpuTimes;
-import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.contender.TailracePipeline;
 import io.tailrace.benchmarks.growth.ConsoleTabs.Answer;
 import io.tailrace.benchmarks.harness.RowSql;
@@ -13,6 +11,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -53,13 +52,28 @@ final class ConsoleTrial {
         trial.setup.skipBacklog();
         trial.setup.resetSlot();
         GrowthItem.writeEvents(trial, letters);
-        List<String> tabs = List.of("/", "/dead-letters", "/letters", "/letters?text=order-77", "/commands", "/keys", "/names", "/replays", "/log",
-                "/row?id=" + trial.sql.texts("SELECT id FROM tailrace.outbox LIMIT 1").get(0));
-        try (TailracePipeline pipeline = trial.pipeline(GrowthItem.withoutRoutes("continue")).withExecutor(false);
+        List<String> tabs = List.of(
+                "/",
+                "/dead-letters",
+                "/letters",
+                "/letters?text=order-77",
+                "/commands",
+                "/keys",
+                "/names",
+                "/replays",
+                "/log",
+                "/row?id="
+                        + trial.sql
+                                .texts("SELECT id FROM tailrace.outbox LIMIT 1")
+                                .get(0));
+        try (TailracePipeline pipeline =
+                        trial.pipeline(GrowthItem.withoutRoutes("continue")).withExecutor(false);
                 ConsoleTabs console = new ConsoleTabs(trial.config())) {
             pipeline.start();
             trial.await(pipeline, "tailrace.router.dead.letters", letters);
-            print("%,d dead letters and %,d waiting commands, prepared in %.0f s", letters, commands, secondsSince(start));
+            print(
+                    "%,d dead letters and %,d waiting commands, prepared in %.0f s",
+                    letters, commands, secondsSince(start));
             print("\t%-24s%10s%9s%9s%9s%9s%9s", "page", "loaded s", "p50 ms", "p99 ms", "max ms", "answers", "errors");
             tabs.forEach(page -> measurePage(console, page));
             measurePage(console, "/replay?reason=no-route");
@@ -73,7 +87,8 @@ final class ConsoleTrial {
 
     private void measurePage(ConsoleTabs console, String page) {
         long start = System.nanoTime();
-        boolean isLoaded = Wait.until(LOAD_TIMEOUT, 100, () -> !console.get(page).join().isLoading());
+        boolean isLoaded =
+                Wait.until(LOAD_TIMEOUT, 100, () -> !console.get(page).join().isLoading());
         String loaded = isLoaded ? String.format(Locale.ROOT, "%.1f", secondsSince(start)) : "timed out";
         List<Answer> answers = new ArrayList<>();
         Wait.until(Duration.ofSeconds(2), 0, () -> {
@@ -115,7 +130,8 @@ final class ConsoleTrial {
             while (isFeeding) {
                 if (written - pipeline.delivered() < DUE_BACKLOG / divisor) {
                     String key = "(n + " + written + ") % 10000 + 10000";
-                    written += SqlRunner.execute(connection, GrowthItem.insert(GrowthItem.COMMANDS, key, RowSql.PAYLOAD, BATCH));
+                    written += SqlRunner.execute(
+                            connection, GrowthItem.insert(GrowthItem.COMMANDS, key, RowSql.PAYLOAD, BATCH));
                 } else {
                     Wait.millis(20);
                 }
@@ -137,10 +153,16 @@ final class ConsoleTrial {
 
     private long[] databaseCounters() throws SQLException {
         // A session reports its counters when it ends, at the latest.
-        Wait.until(Duration.ofSeconds(5), 100, () -> trial.server.number("SELECT count(*) FROM pg_stat_activity WHERE datname = 'console'") == 0);
+        Wait.until(
+                Duration.ofSeconds(5),
+                100,
+                () -> trial.server.number("SELECT count(*) FROM pg_stat_activity WHERE datname = 'console'") == 0);
         long cpuNanos = CpuTimes.now(trial.process.postmaster()).nanosByServer().getOrDefault("postgresql", 0L);
-        return trial.server.list("SELECT xact_commit + xact_rollback, tup_returned FROM pg_stat_database WHERE datname = 'console'",
-                row -> new long[] {row.getLong(1), row.getLong(2), TimeUnit.NANOSECONDS.toMillis(cpuNanos)}).get(0);
+        return trial.server
+                .list(
+                        "SELECT xact_commit + xact_rollback, tup_returned FROM pg_stat_database WHERE datname = 'console'",
+                        row -> new long[] {row.getLong(1), row.getLong(2), TimeUnit.NANOSECONDS.toMillis(cpuNanos)})
+                .get(0);
     }
 
     private void printDrain(double[] open, double[] closed) {
@@ -151,14 +173,26 @@ final class ConsoleTrial {
         for (int pair = 0; pair < pairs; pair++) {
             squares += Math.pow(open[pair] - closed[pair] - (with - without), 2);
         }
-        print("\tdrain: %,.0f commands/s without tabs, %,.0f with 10: %+.1f %%, standard error %.1f %% over %d pairs of windows",
-                without, with, 100 * (with / without - 1), 100 * Math.sqrt(squares / (pairs - 1) / pairs) / without, pairs);
+        print(
+                "\tdrain: %,.0f commands/s without tabs, %,.0f with 10: %+.1f %%, standard error %.1f %% over %d pairs of windows",
+                without,
+                with,
+                100 * (with / without - 1),
+                100 * Math.sqrt(squares / (pairs - 1) / pairs) / without,
+                pairs);
     }
 
     private void printAnswers(String name, String loaded, List<Answer> answers) {
         long[] nanos = answers.stream().mapToLong(Answer::nanos).toArray();
-        print("%-24.24s%10s%9.0f%9.0f%9.0f%9d%9d", name, loaded, Statistics.quantile(nanos, 0.5) / 1e6, Statistics.quantile(nanos, 0.99) / 1e6,
-                Statistics.quantile(nanos, 1) / 1e6, nanos.length, answers.stream().filter(Answer::hasError).count());
+        print(
+                "%-24.24s%10s%9.0f%9.0f%9.0f%9d%9d",
+                name,
+                loaded,
+                Statistics.quantile(nanos, 0.5) / 1e6,
+                Statistics.quantile(nanos, 0.99) / 1e6,
+                Statistics.quantile(nanos, 1) / 1e6,
+                nanos.length,
+                answers.stream().filter(Answer::hasError).count());
     }
 
     private void print(String format, Object... values) {

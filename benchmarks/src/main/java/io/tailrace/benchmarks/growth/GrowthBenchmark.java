@@ -1,17 +1,9 @@
 package io.tailrace.benchmarks.growth;
 
-import picocli.CommandLine.Mixin;
-import io.tailrace.benchmarks.contender.Contender.OutboxKind;
-import io.tailrace.benchmarks.harness.BenchmarkPostgres;
-import io.tailrace.benchmarks.harness.ContenderJvm;
-import io.tailrace.embedded.Directories;
-import io.tailrace.embedded.EmbeddedBroker;
-import java.nio.file.Path;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Measures each {@link GrowthItem} at its two sizes. */
@@ -25,6 +17,13 @@ public final class GrowthBenchmark implements Callable<Integer> {
     @Option(names = "--items", split = ",", description = "Items to measure, separated by commas.")
     private List<GrowthItem> items = List.of(GrowthItem.values());
 
-@Mixin private final GrowthLauncher launcher = new GrowthLauncher();
+    @Mixin
+    private final GrowthLauncher launcher = new GrowthLauncher();
 
-@Override public Integer call() throws Exception { return launcher.run("Each column: small, large, ratio.", items.stream().map(GrowthItem::name).toList()); }}
+    @Override
+    public Integer call() throws Exception {
+        return launcher.run(
+                "Each column: small, large, ratio.",
+                items.stream().map(GrowthItem::name).toList());
+    }
+}

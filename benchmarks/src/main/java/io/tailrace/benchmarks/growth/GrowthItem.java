@@ -1,6 +1,5 @@
 package io.tailrace.benchmarks.growth;
 
-import java.sql.SQLException;
 import io.tailrace.benchmarks.contender.Contender.OutboxKind;
 import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.contender.TailracePipeline;
@@ -14,6 +13,7 @@ import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -165,8 +165,7 @@ enum GrowthItem {
 
     private static final String ASYNCHRONOUS = "SET synchronous_commit = off";
     private static final String EVENTS = "outbox (event_name, ordering_key, payload) SELECT 'sales.order-placed'";
-    static final String COMMANDS =
-            "internal_command (command_name, ordering_key, payload) SELECT 'send-reminder'";
+    static final String COMMANDS = "internal_command (command_name, ordering_key, payload) SELECT 'send-reminder'";
     private static final String ROUTED = "tailrace.router.routed";
     private static final String SCHEDULED = "tailrace.router.scheduled.commands";
     static final String PROCESSED = "tailrace.executor.processed";
@@ -194,14 +193,18 @@ enum GrowthItem {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-static void writeEvents(GrowthTrial trial, int size) throws SQLException {trial.sql.execute(ASYNCHRONOUS, RowSql.fill(OutboxKind.TAILRACE, size, 100));}
+    static void writeEvents(GrowthTrial trial, int size) throws SQLException {
+        trial.sql.execute(ASYNCHRONOUS, RowSql.fill(OutboxKind.TAILRACE, size, 100));
+    }
 
-static void scheduleForTomorrow(GrowthTrial trial, int size) throws SQLException {long tomorrow = ResourceUsage.nowMicros() + TimeUnit.DAYS.toMicros(1);
-            trial.sql.execute(
-                    ASYNCHRONOUS,
-                    RowSql.inTransactions(
-                            0, size, 100, RowSql.schedule("generate_series(number, number + 99) n", tomorrow, 1000)),
-                    "ANALYZE");}
+    static void scheduleForTomorrow(GrowthTrial trial, int size) throws SQLException {
+        long tomorrow = ResourceUsage.nowMicros() + TimeUnit.DAYS.toMicros(1);
+        trial.sql.execute(
+                ASYNCHRONOUS,
+                RowSql.inTransactions(
+                        0, size, 100, RowSql.schedule("generate_series(number, number + 99) n", tomorrow, 1000)),
+                "ANALYZE");
+    }
 
     /** Settings under which every event becomes a dead letter at its first attempt. */
     static Map<String, String> withoutRoutes(String onDeadLetter) {

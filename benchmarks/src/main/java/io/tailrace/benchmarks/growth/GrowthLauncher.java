@@ -8,9 +8,7 @@ import io.tailrace.embedded.EmbeddedBroker;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Starts the servers and a {@link GrowthProcess}, and prints the table of each item as soon as it is measured. */
@@ -22,7 +20,7 @@ final class GrowthLauncher {
     private String heap = "512m";
 
     /** Returns the exit code. */
-int run(String heading, List<String> items) throws Exception {
+    int run(String heading, List<String> items) throws Exception {
         if (divisor < 1 || divisor > 100) {
             System.err.println("--scale-down must be 1 to 100");
             return CommandLine.ExitCode.USAGE;

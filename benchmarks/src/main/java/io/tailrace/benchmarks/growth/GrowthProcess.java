@@ -27,8 +27,10 @@ record GrowthProcess(ServerAddresses servers, long postmaster, int divisor, Path
             // Loads the classes of engine and router.
             new GrowthTrial(process, "warmup").run(GrowthItem.BACKLOG, 10_000 / process.divisor);
             for (String name = in.readLine(); name != null; name = in.readLine()) {
-                String table = name.equals(ConsoleTrial.NAME) ? new ConsoleTrial(process).run() : process.measure(GrowthItem.valueOf(name));
-System.out.println(name + " " + table);
+                String table = name.equals(ConsoleTrial.NAME)
+                        ? new ConsoleTrial(process).run()
+                        : process.measure(GrowthItem.valueOf(name));
+                System.out.println(name + " " + table);
             }
         } catch (Exception e) {
             e.printStackTrace(System.err);

@@ -35,10 +35,11 @@ final class GrowthTrial {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
-/** Connects to another database of the same server. */
-final SqlRunner server;
+    /** Connects to another database of the same server. */
+    final SqlRunner server;
 
-final SqlRunner sql; final DatabaseSetup setup;
+    final SqlRunner sql;
+    final DatabaseSetup setup;
     final GrowthProcess process;
     private final BenchmarkDatabase database;
     private final ConfigTree config;
@@ -53,16 +54,20 @@ final SqlRunner sql; final DatabaseSetup setup;
         this.process = process;
         this.database = new BenchmarkDatabase(name);
         this.sql = new SqlRunner(process.servers().jdbcUrl(database));
-this.server = new SqlRunner(process.servers().jdbcUrl(BenchmarkDatabase.MEASURED));this.setup = new DatabaseSetup(database, OutboxKind.COMMANDS, sql);this.config = new ConfigTree(
+        this.server = new SqlRunner(process.servers().jdbcUrl(BenchmarkDatabase.MEASURED));
+        this.setup = new DatabaseSetup(database, OutboxKind.COMMANDS, sql);
+        this.config = new ConfigTree(
                 process.servers().postgresPort(), name, process.servers().bootstrapServers());
         this.configFile = process.directory().resolve(name + ".yml");
     }
 
     /** Returns the {@link #COLUMNS} of each step. */
     Map<String, List<Double>> run(GrowthItem item, int size) throws Exception {
-        run(() -> item.measure(this, size)); return figures; }
+        run(() -> item.measure(this, size));
+        return figures;
+    }
 
-void run(Step workload) throws Exception {
+    void run(Step workload) throws Exception {
         server.execute("CREATE DATABASE " + database.name());
         setup.create();
         setup.clearBacklog();

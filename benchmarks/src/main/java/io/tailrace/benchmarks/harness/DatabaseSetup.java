@@ -37,10 +37,12 @@ public record DatabaseSetup(BenchmarkDatabase database, OutboxKind outbox, SqlRu
         for (String table : RowSql.tables(outbox)) {
             sql.execute("TRUNCATE " + table + " RESTART IDENTITY");
         }
-skipBacklog(); }
+        skipBacklog();
+    }
 
-/** Makes later drains start at the current WAL position. */
-public void skipBacklog() throws SQLException { dropSlot(templateSlot());
+    /** Makes later drains start at the current WAL position. */
+    public void skipBacklog() throws SQLException {
+        dropSlot(templateSlot());
         sql.execute("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(templateSlot()));
     }
 
