@@ -24,13 +24,15 @@ record GrowthProcess(ServerAddresses servers, long postmaster, int divisor, Path
                 Path.of(arguments[4]),
                 new HeapMonitor());
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
+            String name = in.readLine();
+            if (ConsoleTrial.NAME.equals(name)) {
+                System.out.println(name + " " + new ConsoleTrial(process).run());
+                return;
+            }
             // Loads the classes of engine and router.
             new GrowthTrial(process, "warmup").run(GrowthItem.BACKLOG, 10_000 / process.divisor);
-            for (String name = in.readLine(); name != null; name = in.readLine()) {
-                String table = name.equals(ConsoleTrial.NAME)
-                        ? new ConsoleTrial(process).run()
-                        : process.measure(GrowthItem.valueOf(name));
-                System.out.println(name + " " + table);
+            for (; name != null; name = in.readLine()) {
+                System.out.println(name + " " + process.measure(GrowthItem.valueOf(name)));
             }
         } catch (Exception e) {
             e.printStackTrace(System.err);
