@@ -79,7 +79,7 @@ final class ConsoleTrial {
             measurePage(console, "/replay?reason=no-route");
             measureDrain(pipeline, console, tabs);
         }
-        print("\t%-36s%14s%14s%10s", "database, new console, first 10 s", "transactions", "rows read", "CPU ms");
+        print("\t%-36s%14s%14s%10s", "database, first load and 10 s", "transactions", "rows read", "CPU ms");
         measureDatabase("1 tab of /commands", List.of("/commands"));
         measureDatabase("10 tabs of /commands", Collections.nCopies(10, "/commands"));
         measureDatabase("10 tabs of different pages", tabs);
@@ -87,8 +87,7 @@ final class ConsoleTrial {
 
     private void measurePage(ConsoleTabs console, String page) {
         long start = System.nanoTime();
-        boolean isLoaded =
-                Wait.until(LOAD_TIMEOUT, 100, () -> !console.get(page).join().isLoading());
+        boolean isLoaded = awaitLoaded(console, page);
         String loaded = isLoaded ? String.format(Locale.ROOT, "%.1f", secondsSince(start)) : "timed out";
         List<Answer> answers = new ArrayList<>();
         Wait.until(Duration.ofSeconds(2), 0, () -> {
@@ -96,6 +95,10 @@ final class ConsoleTrial {
             return answers.size() == MAX_SAMPLES;
         });
         printAnswers(page, loaded, answers);
+    }
+
+    private static boolean awaitLoaded(ConsoleTabs console, String page) {
+        return Wait.until(LOAD_TIMEOUT, 100, () -> !console.get(page).join().isLoading());
     }
 
     private void measureDrain(TailracePipeline pipeline, ConsoleTabs console, List<String> tabs) throws Exception {
@@ -144,6 +147,8 @@ final class ConsoleTrial {
     private void measureDatabase(String name, List<String> tabs) throws SQLException {
         long[] before = databaseCounters();
         try (ConsoleTabs console = new ConsoleTabs(trial.config())) {
+            // As in a browser, the refresh interval begins when the page has loaded.
+            awaitLoaded(console, tabs.get(0));
             console.refresh(tabs);
             console.refresh(tabs);
         }
