@@ -13,6 +13,25 @@ BEGIN
 END
 $sql$;
 
+-- An UPDATE that takes a row to another partition is a DELETE and an INSERT in the WAL, so the event would be published again.
+CREATE OR REPLACE FUNCTION ${schema}.refuse_event_move() RETURNS trigger
+    LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    bounds text := pg_get_partition_constraintdef(TG_RELID);
+    stays boolean := true;
+BEGIN
+    IF bounds IS NOT NULL THEN
+        EXECUTE format('SELECT %s FROM (SELECT ($1).*) event', bounds) INTO stays USING NEW;
+    END IF;
+    IF NOT stays THEN
+        RAISE check_violation USING
+            MESSAGE = format('event %s cannot leave partition %I, because it would be published again', OLD.id, TG_TABLE_NAME),
+            HINT = 'Keep occurred_at within the bounds of the partition.';
+    END IF;
+    RETURN NEW;
+END
+$sql$;
+
 -- ORMs list every column and send NULL for unset ones. The triggers replace those with the defaults.
 CREATE OR REPLACE FUNCTION ${schema}.fill_event() RETURNS trigger
     LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
@@ -120,6 +139,10 @@ BEGIN
     END IF;
     IF NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = ${outbox_text}::regclass AND tgname = 'fill_event') THEN
         CREATE OR REPLACE TRIGGER fill_event BEFORE INSERT ON ${outbox} FOR EACH ROW EXECUTE FUNCTION ${schema}.fill_event();
+    END IF;
+    IF NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = ${outbox_text}::regclass AND tgname = 'refuse_event_move') THEN
+        CREATE OR REPLACE TRIGGER refuse_event_move BEFORE UPDATE OF occurred_at ON ${outbox} FOR EACH ROW
+            EXECUTE FUNCTION ${schema}.refuse_event_move();
     END IF;
     IF NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = ${command_text}::regclass AND tgname = 'fill_command') THEN
         CREATE TRIGGER fill_command BEFORE INSERT ON ${command} FOR EACH ROW EXECUTE FUNCTION ${schema}.fill_command();

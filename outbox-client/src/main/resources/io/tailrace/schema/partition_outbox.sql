@@ -29,7 +29,7 @@ BEGIN
         RAISE EXCEPTION 'A partitioned outbox cannot have a unique index on id. Fix: stop using ON CONFLICT (id), then DROP INDEX %', unique_id;
     END IF;
     SELECT pg_catalog.json_object_agg(tgname, pg_catalog.pg_get_triggerdef(oid)) INTO triggers FROM pg_catalog.pg_trigger
-        WHERE tgrelid = ${outbox_text}::regclass AND tgname IN ('fill_event', 'record_insert_time');
+        WHERE tgrelid = ${outbox_text}::regclass AND tgname IN ('fill_event', 'record_insert_time', 'refuse_event_move');
     ALTER TABLE ${outbox} RENAME TO ${outbox_first_name};
     CREATE TABLE ${outbox} (LIKE ${outbox_first} INCLUDING ALL) PARTITION BY RANGE (occurred_at);
     EXECUTE pg_catalog.format('COMMENT ON TABLE %s IS %L', ${outbox_text},

@@ -1,6 +1,7 @@
 package io.tailrace.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
@@ -82,6 +83,25 @@ class PartitionedOutboxTest {
     }
 
     @Test
+    void refusesUpdateThatMovesRow(Stack stack) throws Exception {
+        SchemaTestDatabase.migrate(stack);
+        try (Connection connection = stack.connect()) {
+            SchemaJdbc.run(connection, "INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
+            Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
+            SchemaJdbc.run(
+                    connection, "INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.old', '1990-01-01')");
+            String update = "UPDATE tailrace.outbox SET occurred_at = %s WHERE event_name = '%s'";
+
+            SchemaJdbc.run(connection, update.formatted("now()", "a.before"));
+            SchemaJdbc.run(connection, update.formatted("'1991-01-01'", "a.old"));
+            assertThatThrownBy(() -> SchemaJdbc.run(connection, update.formatted("'1991-01-01'", "a.before")))
+                    .hasMessageContaining("cannot leave partition outbox_first");
+            assertThatThrownBy(() -> SchemaJdbc.run(connection, update.formatted("now()", "a.old")))
+                    .hasMessageContaining("cannot leave partition outbox_default");
+        }
+    }
+
+    @Test
     void emptyOutboxAcceptsPartitionForAnyRange(Stack stack) throws Exception {
         SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
@@ -116,7 +136,7 @@ class PartitionedOutboxTest {
                     ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check;
                     ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check;
                     DROP FUNCTION tailrace.fill_event(), tailrace.fill_command(), tailrace.set_replica_identity() CASCADE;
-                    DROP FUNCTION tailrace.record_insert_time() CASCADE;
+                    DROP FUNCTION tailrace.record_insert_time(), tailrace.refuse_event_move() CASCADE;
                     DROP TABLE tailrace.dated_event CASCADE;
                     ALTER TABLE tailrace.source DROP COLUMN max_record_bytes, DROP COLUMN refusal;
                     DELETE FROM tailrace.schema_version WHERE description IN ('limits', 'R__inserts')""");
