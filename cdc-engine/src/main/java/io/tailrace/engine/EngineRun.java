@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -68,7 +69,7 @@ final class EngineRun {
     private final CompletableFuture<String> ended = new CompletableFuture<>();
 
     private @Nullable RawProducer producer;
-
+    private @Nullable ExecutorService topicWatch;
     private @Nullable BatchPublisher publisher;
     private volatile @Nullable WalStream stream;
 
@@ -132,14 +133,15 @@ final class EngineRun {
                         preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands()), rawProducer)
                 .withDefaultTimes(progress.databaseNowMicros() / 1_000);
         source.markStarted();
-        source.storeRecordLimit(
-                RawProducer.maxRecordBytes(config.kafka(), config.topics().maxMessageBytes()));
+        int maxRecordBytes = topics.maxRecordBytes();
+        source.storeRecordLimit(maxRecordBytes);
         startupTimer.complete(StartupStep.JUDGE);
         // The server does not report skipped rows. The next run's preflight check evaluates the change.
         slotMonitor.onPublicationChange(
                 from.resourceIds().publicationVersion(),
                 () -> ended.complete("the publication was altered and is checked again"));
-        startStream(rawProducer, from, Duration.ofMillis(facts.walSenderTimeoutMs()));
+        topicWatch = topics.watch(ids, () -> ended.complete("a topic was deleted, so the topics are checked again"));
+        startStream(rawProducer, from, maxRecordBytes, Duration.ofMillis(facts.walSenderTimeoutMs()));
         // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
         source.writeHeartbeat();
         LOG.info(
@@ -168,6 +170,9 @@ final class EngineRun {
     boolean stop(Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         boolean stopped = true;
+        if (topicWatch != null) {
+            topicWatch.shutdownNow();
+        }
         try {
             if (publisher != null && !publisher.stop(min(BATCH_STOP_TIMEOUT, timeout.dividedBy(2)))) {
                 LOG.info(
@@ -229,10 +234,9 @@ final class EngineRun {
         return from;
     }
 
-    private void startStream(RawProducer rawProducer, WalPosition from, Duration walSenderTimeout) {
-
+    private void startStream(RawProducer rawProducer, WalPosition from, int maxRecordBytes, Duration walSenderTimeout) {
         BatchPublisher batchPublisher = new BatchPublisher(
-                new ChangeMapper(CaptureSettingsFactory.of(config, from.epoch()), source.movedTables()),
+                new ChangeMapper(CaptureSettingsFactory.of(config, from.epoch(), maxRecordBytes), source.movedTables()),
                 new ResumeCursor(from),
                 rawProducer,
                 progress,

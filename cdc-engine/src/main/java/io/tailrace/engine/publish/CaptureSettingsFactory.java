@@ -10,7 +10,7 @@ public final class CaptureSettingsFactory {
 
     private CaptureSettingsFactory() {}
 
-    public static CaptureSettings of(TailraceConfig config, int epoch) {
+    public static CaptureSettings of(TailraceConfig config, int epoch, int maxRecordBytes) {
         Topics topics = config.topicNames();
         return new CaptureSettings(
                 config.ceSource(),
@@ -20,7 +20,6 @@ public final class CaptureSettingsFactory {
                 config.outbox().mode(),
                 config.slot(),
                 epoch,
-                new RecordSizeLimit(RawProducer.maxRecordBytes(
-                        config.kafka(), config.topics().maxMessageBytes())));
+                new RecordSizeLimit(maxRecordBytes));
     }
 }

@@ -5,20 +5,30 @@ import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.source.WalPosition;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates, verifies and gives access to the engine's Kafka topics: the two raw topics and the positions topic.
  * Stateless.
  */
 public record EngineTopics(TailraceConfig config) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EngineTopics.class);
+
+    private static final int HEARTBEATS_PER_ID_CHECK = 12;
 
     /** Short, so that an unreachable broker is reported as an outage and does not block the start. */
     private static final int ADMIN_REQUEST_TIMEOUT_MS = 5_000;
@@ -29,7 +39,7 @@ public record EngineTopics(TailraceConfig config) {
     /** Looks up the topic ids without creating or verifying the topics. */
     public TopicIds ids() {
         try (Admin admin = KafkaClients.admin(config.kafka())) {
-            return ids(new TopicProvisioner(admin, config.kafka().bootstrapServers(), false));
+            return ids(provisioner(admin, false));
         }
     }
 
@@ -40,15 +50,47 @@ public record EngineTopics(TailraceConfig config) {
      * @throws io.tailrace.contract.StartRefused if a topic is missing or misconfigured
      */
     public TopicIds ensure(boolean create) {
-        TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
-        Map<String, Object> settings = ClientSettings.admin(config.kafka());
-        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, ADMIN_REQUEST_TIMEOUT_MS);
-        settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, 2 * ADMIN_REQUEST_TIMEOUT_MS);
-        try (Admin admin = KafkaClients.admin(settings)) {
-            TopicProvisioner keeper = new TopicProvisioner(admin, config.kafka().bootstrapServers(), create);
-            new PartitionCountCheck(admin, config).ensureTopics(keeper, catalog.engineTopics(), List.of());
-            return ids(keeper);
+        try (Admin admin = admin()) {
+            TopicProvisioner provisioner = provisioner(admin, create);
+            new PartitionCountCheck(admin, config)
+                    .ensureTopics(provisioner, catalog().engineTopics(), List.of());
+            return ids(provisioner);
         }
+    }
+
+    /** The largest record that the raw topics accept, also if the broker compresses it. */
+    public int maxRecordBytes() {
+        int limit = config.topics().maxMessageBytes();
+        try (Admin admin = admin()) {
+            return provisioner(admin, false)
+                            .compressesAny(
+                                    List.of(catalog().rawEvents(), catalog().rawCommands()))
+                    ? RawProducer.lessCompressionMargin(limit)
+                    : RawProducer.maxRecordBytes(config.kafka(), limit);
+        }
+    }
+
+    /**
+     * Runs an action when a topic is gone or has another id. A broker that creates topics on demand replaces a deleted one, and the
+     * producer may write on without an error. The caller shuts the returned executor down.
+     */
+    public ExecutorService watch(TopicIds expected, Runnable onChange) {
+        ScheduledExecutorService timer = Daemons.timer("tailrace-topics-" + config.slot(), 1);
+        long millis = config.engine()
+                .heartbeatInterval()
+                .multipliedBy(HEARTBEATS_PER_ID_CHECK)
+                .toMillis();
+        Runnable check = () -> {
+            try {
+                if (!ids().equals(expected)) {
+                    onChange.run();
+                }
+            } catch (RuntimeException e) {
+                LOG.debug("Failed to read the topic ids; retrying at the next check: slot={}", config.slot(), e);
+            }
+        };
+        var unused = timer.scheduleWithFixedDelay(check, millis, millis, TimeUnit.MILLISECONDS);
+        return timer;
     }
 
     /** See {@link PositionTopic#readLast}. */
@@ -66,6 +108,21 @@ public record EngineTopics(TailraceConfig config) {
                 positions());
     }
 
+    private Admin admin() {
+        Map<String, Object> settings = ClientSettings.admin(config.kafka());
+        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, ADMIN_REQUEST_TIMEOUT_MS);
+        settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, 2 * ADMIN_REQUEST_TIMEOUT_MS);
+        return KafkaClients.admin(settings);
+    }
+
+    private TopicProvisioner provisioner(Admin admin, boolean create) {
+        return new TopicProvisioner(admin, config.kafka().bootstrapServers(), create);
+    }
+
+    private TopicCatalog catalog() {
+        return new TopicCatalog(config.topicNames(), config.topics());
+    }
+
     private PositionTopic positions() {
         return new PositionTopic(
                 config.kafka(),
@@ -74,9 +131,10 @@ public record EngineTopics(TailraceConfig config) {
                 config.topics().partitions());
     }
 
-    private TopicIds ids(TopicProvisioner keeper) {
+    private TopicIds ids(TopicProvisioner provisioner) {
         Topics names = config.topicNames();
-        Map<String, String> ids = keeper.topicIds(List.of(names.rawEvents(), names.rawCommands(), names.positions()));
+        Map<String, String> ids =
+                provisioner.topicIds(List.of(names.rawEvents(), names.rawCommands(), names.positions()));
         return new TopicIds(
                 ids.getOrDefault(names.rawEvents(), ""),
                 ids.getOrDefault(names.rawCommands(), ""),

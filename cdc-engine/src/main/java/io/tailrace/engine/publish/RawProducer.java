@@ -51,7 +51,7 @@ public final class RawProducer implements AutoCloseable {
         int batchBytes = Integer.parseInt(settings.getOrDefault(ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024)
                 .toString()
                 .strip());
-        settings.put(ProducerConfig.BATCH_SIZE_CONFIG, Math.min(batchBytes, maxRecordBytes(kafka, maxMessageBytes)));
+        settings.put(ProducerConfig.BATCH_SIZE_CONFIG, Math.min(batchBytes, lessCompressionMargin(maxMessageBytes)));
         settings.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(32L << 20, 2L * maxMessageBytes));
         // Fills batches without adding latency, because a commit flushes immediately.
         settings.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 100);
@@ -67,9 +67,11 @@ public final class RawProducer implements AutoCloseable {
     /** The largest record size that is safe to send. A record that the broker rejects would be retried forever. */
     public static int maxRecordBytes(KafkaConfig kafka, int maxMessageBytes) {
         String compression = kafka.properties().getOrDefault(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
-        return compression.equals("none")
-                ? maxMessageBytes
-                : maxMessageBytes - (maxMessageBytes >> COMPRESSION_MARGIN_SHIFT);
+        return compression.equals("none") ? maxMessageBytes : lessCompressionMargin(maxMessageBytes);
+    }
+
+    static int lessCompressionMargin(int maxMessageBytes) {
+        return maxMessageBytes - (maxMessageBytes >> COMPRESSION_MARGIN_SHIFT);
     }
 
     /** Fences the previous producer and commits or aborts its open transaction. */

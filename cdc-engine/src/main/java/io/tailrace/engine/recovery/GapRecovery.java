@@ -182,7 +182,9 @@ public final class GapRecovery {
             RecoveryResult outcome = buildResult(assessment, scanner, startLsn, compared);
             MissingRowPublisher republisher = new MissingRowPublisher(
                     producer,
-                    new ChangeMapper(CaptureSettingsFactory.of(config, outcome.epoch()), source.movedTables()),
+                    new ChangeMapper(
+                            CaptureSettingsFactory.of(config, outcome.epoch(), topics.maxRecordBytes()),
+                            source.movedTables()),
                     progress);
             return outcome.withPublished(republisher.publish(comparison.missing()));
         }
