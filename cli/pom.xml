@@ -119,6 +119,16 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <!-- Webhooks need this before the JVM's first HTTP client, which another test may create. -->
+            <jdk.httpclient.allowRestrictedHeaders>host</jdk.httpclient.allowRestrictedHeaders>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
       <!-- Assembles the runtime class path in target/tailrace/lib: this jar and its dependencies. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

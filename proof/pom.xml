@@ -15,7 +15,8 @@
   <description>Crash tests that repeatedly kill Tailrace's processes and then verify the delivery of every row.</description>
 
   <properties>
-    <test.forks>3</test.forks>
+    <!-- The proofs run one at a time: the writers of one would starve the processes of another past its timeouts. -->
+    <test.forks>1</test.forks>
     <publish.skip>true</publish.skip>
   </properties>
 
