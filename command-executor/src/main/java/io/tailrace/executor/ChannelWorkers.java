@@ -2,29 +2,24 @@ package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.tailrace.contract.Health;
-import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.redact.Secrets;
-import io.tailrace.executor.claim.PauseTable;
-import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.KeyedWorkerPool;
+import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.pause.PauseManager;
 import io.tailrace.executor.reply.DeadLetterAckRecorder;
 import io.tailrace.executor.reply.ReplySender;
+import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.CommandScrubber;
 import io.tailrace.executor.run.DatabaseMonitor;
-import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
-import io.tailrace.executor.run.MissingGrants;
-import io.tailrace.executor.run.PeerExecutors;
+import io.tailrace.executor.run.OutcomeLog;
 import io.tailrace.executor.run.RawPayloadLoader;
 import io.tailrace.executor.run.RowWorker;
-import io.tailrace.executor.run.RunSettings;
 import io.tailrace.executor.run.WorkerContext;
 import java.time.Clock;
 import java.time.Duration;
@@ -65,51 +60,29 @@ final class ChannelWorkers implements AutoCloseable {
      *
      * @throws io.tailrace.contract.StartRefused when the database lacks something that an operator must provide
      */
-    void open(RowTable table, Handlers registered, PeerExecutors peers, Clock clock) {
-        ChannelHandlers channelHandlers = new ChannelHandlers(name, registered);
-        ExecutorConfig executor = config.executor();
-        HikariDataSource pool = closeOnStop(ExecutorPool.open(config, ExecutorPool.transactionLimit(executor)));
-        DeadLetterAckRecorder ackRecorder = closeOnStop(new DeadLetterAckRecorder(pool, table));
+    void open(Handlers registered, @Nullable PeerDiscovery peers, Clock clock) {
+        ChannelHandlers handlers = new ChannelHandlers(name, registered);
+        Channel channel = Channel.of(config, handlers, clock, Math::random);
+        HikariDataSource pool = closeOnStop(ExecutorPool.open(config, Channel.transactionLimit(config.executor())));
+        DeadLetterAckRecorder ackRecorder = closeOnStop(new DeadLetterAckRecorder(pool, channel.table()));
         ReplySender replies = closeOnStop(new ReplySender(config, name, ackRecorder, metrics));
         closeOnStop(watchdog);
         closeOnStop(queues);
         DatabaseMonitor database =
-                closeOnStop(new DatabaseMonitor(config.source().name(), pool, table, queues, metrics));
-        PauseTable pauseTable = new PauseTable(config.source().tables(), name);
-        String rows = channelHandlers.isCommands() ? "Commands" : "Events of " + name;
-        PauseManager pauses =
-                closeOnStop(new PauseManager(pool, pauseTable, channelHandlers::hasHandler, executor, metrics, rows));
+                closeOnStop(new DatabaseMonitor(config.source().name(), pool, channel.table(), queues, metrics));
+        PauseManager pauses = closeOnStop(new PauseManager(config, name, pool, handlers::hasHandler, metrics));
         RawPayloadLoader payloads =
                 new RawPayloadLoader(config.kafka(), config.topicNames().rawEvents());
-        Secrets secrets = config.redact().secrets();
-        RunSettings settings = new RunSettings(
-                executor, channelHandlers.isCommands() ? secrets::ofCommand : secrets::ofEvent, clock, Math::random);
-        WorkerContext shared = new WorkerContext(
-                pool,
-                table,
-                channelHandlers,
-                peers,
-                payloads,
-                settings,
-                new CommandScrubber(config, channelHandlers, metrics),
-                database,
-                pauses,
-                replies,
-                new MissingGrants(),
-                metrics);
+        CommandScrubber scrubber = new CommandScrubber(config, handlers, metrics);
+        OutcomeLog log = new OutcomeLog(handlers, metrics);
+        WorkerContext shared =
+                new WorkerContext(channel, pool, peers, payloads, scrubber, database, pauses, replies, log, metrics);
         context = shared;
-        HandlerInvoker handlers = new HandlerInvoker(
-                watchdog,
-                config.source(),
-                config.outbox().mode(),
-                executor.handlerTimeout(),
-                channelHandlers,
-                metrics::recordDuration);
         metrics.registerBusyWorkers(queues::busyWorkers);
         metrics.registerStuckHandlers(watchdog::stuckCount);
         database.start();
         pauses.start();
-        queues.start(new RowWorker(shared, handlers));
+        queues.start(new RowWorker(shared, watchdog));
     }
 
     /** Joins the consumer group. */
@@ -145,7 +118,7 @@ final class ChannelWorkers implements AutoCloseable {
         return Stream.of(shared.database().health(), consumer.health(), watchdog.health())
                 .filter(health -> !health.isReady())
                 .findFirst()
-                .orElseGet(shared.grants()::health);
+                .orElseGet(shared.log()::health);
     }
 
     @Override

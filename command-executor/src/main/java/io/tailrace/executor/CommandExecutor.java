@@ -20,9 +20,9 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
+import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.scrub.SecretScrubber;
@@ -155,12 +155,12 @@ public final class CommandExecutor implements Part {
 
     private void open() {
         KafkaPropertiesValidator.requireValid(config.kafka());
-        Duration limit = ExecutorPool.transactionLimit(config.executor());
+
         handlers = Webhooks.addTo(handlers, config.executor().webhooks(), clock);
         ExecutorChecks.requireConfigured(config, handlers);
-        CommandTable table = new CommandTable(config.source().tables(), limit);
+
         PeerDiscovery sets = workers.closeOnStop(new PeerDiscovery(config, handlers, metrics));
-        workers.open(table, handlers, sets, clock);
+        workers.open(handlers, sets, clock);
         config.subscriptions().forEach(this::openSubscription);
         Daemons.start("tailrace-executor-starter", () -> prepareTopicsAndJoin(sets));
     }

@@ -3,7 +3,6 @@ package io.tailrace.executor;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.SQLExceptionOverride;
-import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.claim.HandlerErrorKind;
@@ -20,15 +19,7 @@ final class ExecutorPool {
 
     private static final Duration SOCKET_TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
-    /** Time for the claim and the stamp. It also lets the executor detect a handler timeout before the server does. */
-    private static final Duration TRANSACTION_MARGIN = Duration.ofSeconds(5);
-
     private ExecutorPool() {}
-
-    /** The maximum duration of a transaction, which the server also enforces. */
-    static Duration transactionLimit(ExecutorConfig executor) {
-        return executor.handlerTimeout().plus(TRANSACTION_MARGIN);
-    }
 
     /** Succeeds even while the database is down. */
     static HikariDataSource open(TailraceConfig config, Duration transactionLimit) {

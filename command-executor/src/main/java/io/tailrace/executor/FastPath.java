@@ -2,12 +2,10 @@ package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.SafeText;
-import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
-import io.tailrace.executor.claim.InboxTable;
 import io.tailrace.executor.claim.ManagedConnection;
 import io.tailrace.executor.claim.OutboxReader;
 import io.tailrace.executor.claim.OutboxReader.OutboxEntry;
@@ -16,15 +14,14 @@ import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.metrics.FastPathMetrics;
+import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
-import io.tailrace.executor.run.RunSettings;
 import io.tailrace.executor.run.SingleRowRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -122,25 +119,15 @@ public final class FastPath implements AutoCloseable {
                     "no handler is registered for subscription '%s', only for %s; add an EventHandler for it"
                             .formatted(subscription, handlers.events().subscriptions()));
         }
-        Duration timeout = config.executor().handlerTimeout();
-        ExecutorConfig executor = config.executor();
+
         this.ceSource = config.ceSource();
         this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
         this.channelHandlers = new ChannelHandlers(subscription, handlers);
-        this.runner = new SingleRowRunner(
-                new InboxTable(subscription, config.source().tables(), ExecutorPool.transactionLimit(executor)),
-                channelHandlers,
-                new HandlerInvoker(
-                        watchdog,
-                        config.source(),
-                        config.outbox().mode(),
-                        timeout,
-                        channelHandlers,
-                        metrics::recordDuration),
-                new RunSettings(executor, config.redact().secrets()::ofEvent, clock, () -> 0.5),
-                Connection::commit);
+        Channel channel = Channel.of(config, channelHandlers, clock, () -> 0.5);
+        HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
+        this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
     }
 
     /**

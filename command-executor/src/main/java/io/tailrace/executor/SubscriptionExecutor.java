@@ -19,13 +19,11 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.SubscriptionPatterns.Role;
-import io.tailrace.executor.claim.InboxTable;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
-import io.tailrace.executor.run.PeerExecutors;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -115,9 +113,7 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     /** @throws StartRefused if the database does not meet the executor's requirements */
     synchronized void open() {
-        Duration limit = ExecutorPool.transactionLimit(config.executor());
-        InboxTable table = new InboxTable(subscription.name(), config.source().tables(), limit);
-        workers.open(table, handlers, PeerExecutors.NONE, clock);
+        workers.open(handlers, null, clock);
     }
 
     /** Starts discovering and consuming the subscription's topics in the background. */

@@ -13,6 +13,7 @@ import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.ExecutorConsumer;
+import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.metrics.ExecutorMetrics;

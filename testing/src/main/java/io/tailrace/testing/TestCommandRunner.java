@@ -7,16 +7,16 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.Claim.Verdict;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
-import io.tailrace.executor.run.RunSettings;
 import io.tailrace.executor.run.SingleRowRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -119,14 +119,17 @@ final class TestCommandRunner {
         String database = Objects.requireNonNullElse(connection.getCatalog(), "test");
         // Only the database and table names are used; no connection is opened.
         SourceConfig source = new SourceConfig("localhost", 5432, database, "test", Secret.of(""), "disable", tables);
-        ChannelHandlers commands = new ChannelHandlers(Topics.COMMANDS, handlers);
-        return new SingleRowRunner(
+        Channel commands = new Channel(
                 new CommandTable(tables, TRANSACTION_TIMEOUT),
-                commands,
-                new HandlerInvoker(
-                        guard, source, OutboxMode.TABLE, executor.handlerTimeout(), commands, (name, time) -> {}),
-                new RunSettings(executor, name -> SecretPaths.NONE, clock, () -> NO_JITTER),
-                DeferredConstraints::check);
+                new ChannelHandlers(Topics.COMMANDS, handlers),
+                executor,
+                source,
+                OutboxMode.TABLE,
+                Secrets.NONE,
+                clock,
+                () -> NO_JITTER);
+        return new SingleRowRunner(
+                commands, new HandlerInvoker(commands, guard, (name, time) -> {}), DeferredConstraints::check);
     }
 
     private ClaimRequest claimRequest(Rows.Due row) throws SQLException {

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * from ending the transaction.
  *
  * <p>A handler can bypass the checks through the driver's classes. Completion then finds the claim lost, but writes
- * already committed are repeated by the next attempt. Not thread-safe; call {@link #invalidate} on the handler's thread.
+ * already committed are repeated by the next attempt. Not thread-safe; call {@link #close} on the handler's thread.
  */
-public final class GuardedConnection {
+public final class GuardedConnection implements AutoCloseable {
 
     private static final Set<String> FORBIDDEN_METHODS = Set.of(
             "commit",
@@ -54,7 +54,8 @@ public final class GuardedConnection {
     }
 
     /** Invalidates the proxy and its statements, so that a retained reference cannot affect the next row's transaction. */
-    public void invalidate() {
+    @Override
+    public void close() {
         invalidated = true;
     }
 

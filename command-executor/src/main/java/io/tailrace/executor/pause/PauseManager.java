@@ -3,7 +3,10 @@ package io.tailrace.executor.pause;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.PauseTable;
 import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.metrics.ExecutorMetrics;
@@ -14,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -66,7 +70,9 @@ public final class PauseManager implements AutoCloseable {
     private final Predicate<String> handled;
     private final ExecutorConfig config;
     private final String logSubject;
-    private final ScheduledExecutorService timer;
+    private final ScheduledExecutorService timer = Daemons.timer("tailrace-executor-holds", 1);
+
+    /** Only names with a handler have one, which bounds their number. */
     private final Map<String, CircuitBreaker> breakers = new ConcurrentHashMap<>();
 
     /** Names resumed because this executor has their handler. Used only by the timer thread. */
@@ -93,23 +99,20 @@ public final class PauseManager implements AutoCloseable {
      * The cache is loaded by {@link #start} or by the first claim.
      *
      * @param handled tests whether this executor has a handler for a name
-     * @param logSubject the subject of log messages, such as "Commands"
      */
     public PauseManager(
+            TailraceConfig config,
+            String channel,
             DataSource pool,
-            PauseTable table,
             Predicate<String> handled,
-            ExecutorConfig config,
-            ExecutorMetrics metrics,
-            String logSubject) {
+            ExecutorMetrics metrics) {
         this.pool = pool;
-        this.table = table;
+        this.table = new PauseTable(config.source().tables(), channel);
         this.handled = handled;
-        this.config = config;
-        this.logSubject = logSubject;
-        this.timer = Daemons.timer("tailrace-executor-holds", 1);
+        this.config = config.executor();
+        this.logSubject = channel.equals(Topics.COMMANDS) ? "Commands" : "Events of " + channel;
         for (PauseKind kind : PauseKind.values()) {
-            metrics.registerPausedNames(kind.text(), () -> count(kind));
+            metrics.registerPausedNames(kind.text(), () -> (int) count(kind));
         }
     }
 
@@ -130,7 +133,8 @@ public final class PauseManager implements AutoCloseable {
         UNHANDLED
     }
 
-    public Verdict check(Connection connection, String name, UUID id, boolean hasHandler) throws SQLException {
+    public Verdict check(Connection connection, Claim claim, boolean hasHandler) throws SQLException {
+        String name = claim.name();
         boolean runnable = hasHandler && !config.switchedOff().containsKey(name);
         Map<String, PauseEntry> names = cache;
         if (names == null) {
@@ -142,7 +146,7 @@ public final class PauseManager implements AutoCloseable {
         if (pause == null || pause.kind() == PauseKind.MISSING) {
             return runnable ? Verdict.RUN : mayWait(name) ? Verdict.MISSING : Verdict.UNHANDLED;
         }
-        return pause.kind() == PauseKind.BROKEN && runnable && id.equals(pause.probe())
+        return pause.kind() == PauseKind.BROKEN && runnable && claim.id().equals(pause.probe())
                 ? Verdict.PROBE
                 : Verdict.PAUSED;
     }
@@ -163,12 +167,15 @@ public final class PauseManager implements AutoCloseable {
                 : name + " is switched off" + (off.isBlank() ? "" : ": " + off);
     }
 
-    /** A handler reported an unavailable dependency. For a row without a key, {@code key} is its id. */
-    public void onUnavailable(String name, String key, String reason, Duration retryAfter, boolean probe) {
+    /** A handler reported an unavailable dependency. */
+    public void onUnavailable(Claim claim, String reason, Duration retryAfter, boolean probe) {
+        recordPossibleProbe(claim, probe, false);
+        String name = claim.name();
+        String key = Objects.requireNonNullElseGet(claim.requireRow().orderingKey(), claim.id()::toString);
         Duration probeDelay = clampProbeDelay(retryAfter);
         if (probe) {
             enqueue(connection -> table.postponeProbe(connection, name, probeDelay));
-        } else if (breakerOf(name).recordUnavailable(key)) {
+        } else if (breakers.computeIfAbsent(name, any -> new CircuitBreaker()).recordUnavailable(key)) {
             enqueue(connection -> {
                 if (table.pause(connection, name, PauseKind.BROKEN, reason, probeDelay)) {
                     LOG.warn(
@@ -191,13 +198,14 @@ public final class PauseManager implements AutoCloseable {
                 && !config.switchedOff().containsKey(name);
     }
 
-    public void onSuccess(String name, boolean probe) {
-        CircuitBreaker breaker = breakers.get(name);
+    public void onSuccess(Claim claim, boolean probe) {
+        recordPossibleProbe(claim, probe, true);
+        CircuitBreaker breaker = breakers.get(claim.name());
         if (breaker != null) {
             breaker.reset();
         }
         if (probe) {
-            enqueue(connection -> closeBreaker(connection, name));
+            enqueue(connection -> closeBreaker(connection, claim.name()));
         }
     }
 
@@ -210,17 +218,21 @@ public final class PauseManager implements AutoCloseable {
         }
     }
 
-    /** A probe failed for another reason than an unavailable dependency. */
-    public void onProbeFailure(String name) {
-        enqueue(connection -> table.postponeProbe(connection, name, FAILED_PROBE_DELAY));
+    /** A handler failed for another reason than an unavailable dependency. */
+    public void onFailure(Claim claim, boolean probe) {
+        recordPossibleProbe(claim, probe, false);
+        if (probe) {
+            enqueue(connection -> table.postponeProbe(connection, claim.name(), FAILED_PROBE_DELAY));
+        }
     }
 
-    /** A row ran after waiting. It may be the probe of a pause that this executor has not read yet. */
-    public void recordRun(String name, UUID id, boolean success) {
-        RecentRun now = new RecentRun(name, success, System.nanoTime());
-        synchronized (recentRuns) {
-            recentRuns.remove(id);
-            recentRuns.put(id, now);
+    /** A row that was stamped before may be the probe of a pause that this executor has not read yet. */
+    private void recordPossibleProbe(Claim claim, boolean probe, boolean success) {
+        if (!probe && claim.request().revision() > 0) {
+            synchronized (recentRuns) {
+                recentRuns.remove(claim.id());
+                recentRuns.put(claim.id(), new RecentRun(claim.name(), success, System.nanoTime()));
+            }
         }
     }
 
@@ -245,18 +257,9 @@ public final class PauseManager implements AutoCloseable {
                 || config.switchedOff().containsKey(name);
     }
 
-    private int count(PauseKind kind) {
-        Map<String, PauseEntry> names = cache;
-        return names == null
-                ? 0
-                : (int) names.values().stream()
-                        .filter(pause -> pause.kind() == kind)
-                        .count();
-    }
-
-    /** Called only for names with a handler, which bounds the number of breakers. */
-    private CircuitBreaker breakerOf(String name) {
-        return breakers.computeIfAbsent(name, any -> new CircuitBreaker());
+    private long count(PauseKind kind) {
+        Map<String, PauseEntry> names = Objects.requireNonNullElse(cache, Map.of());
+        return names.values().stream().filter(pause -> pause.kind() == kind).count();
     }
 
     private static Duration clampProbeDelay(Duration wait) {

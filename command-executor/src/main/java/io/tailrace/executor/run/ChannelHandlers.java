@@ -1,7 +1,10 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
@@ -12,17 +15,20 @@ import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.EventPayloadHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.PayloadCodec;
-import io.tailrace.executor.handler.PayloadHandler;
+import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.handler.Upcaster;
 import io.tailrace.executor.handler.Upcasters;
 import io.tailrace.executor.handler.Versions;
 import io.tailrace.executor.payload.Payloads;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * The handlers of commands or of one subscription. Event handlers are adapted, so that events run like commands.
+ * The handlers, interceptors and upcasters of commands or of one subscription. Event handlers are adapted, so that
+ * events run like commands.
  *
  * @param channel {@code commands}, or the name of a subscription
  */
@@ -44,13 +50,9 @@ public record ChannelHandlers(String channel, Handlers handlers) {
     }
 
     Optional<CommandHandler> findHandler(Claim claim) {
-        if (isCommands()) {
-            return handlers.find(claim.name());
-        }
-        return find(claim.request().requireEvent())
-                .map(handler -> handler instanceof EventPayloadHandler<?> typed
-                        ? new TypedAdapter<>(claim.name(), typed)
-                        : new UntypedAdapter(claim.name(), handler));
+        return isCommands()
+                ? handlers.find(claim.name())
+                : find(claim.request().requireEvent()).map(handler -> new EventAdapter(claim.name(), handler));
     }
 
     /** Returns the interceptors, outermost first. */
@@ -62,17 +64,45 @@ public record ChannelHandlers(String channel, Handlers handlers) {
                         .toList();
     }
 
-    Upcasters upcasters() {
-        return isCommands() ? handlers.upcasters() : handlers.events().upcasters();
+    /**
+     * Returns the payload's version after upcasting.
+     *
+     * @param eventVersion an event's version; empty for a command, whose version is part of its name
+     */
+    int version(ClaimedRow row, OptionalInt eventVersion, CommandHandler handler) {
+        return versionOf(row, eventVersion)
+                + upcasters(row, eventVersion, handler).size();
+    }
+
+    <T> T read(ClaimedRow row, OptionalInt eventVersion, CommandHandler handler, Class<T> type)
+            throws PayloadUnreadable {
+        Bytes bytes = row.payload();
+        if (bytes == null) {
+            throw new PayloadUnreadable(row.name() + " has no payload, but its handler expects " + type.getName());
+        }
+
+        return Payloads.read(bytes.array(), upcasters(row, eventVersion, handler), codec(), type);
     }
 
     PayloadCodec codec() {
         return handlers.payloadCodec().orElse(Payloads.DEFAULT_CODEC);
     }
 
-    /** The subject of log messages about this channel's rows. */
-    String logSubject() {
-        return isCommands() ? "Command" : "Event of " + channel;
+    private List<Upcaster> upcasters(ClaimedRow row, OptionalInt eventVersion, CommandHandler handler) {
+        Upcasters all = isCommands() ? handlers.upcasters() : handlers.events().upcasters();
+        int targetVersion = handler.versions().map(Versions::to).orElse(Integer.MAX_VALUE);
+        return nameOf(row)
+                .map(name -> all.chain(String.join(".", name.segments()), versionOf(row, eventVersion), targetVersion))
+                .orElse(List.of());
+    }
+
+    private static int versionOf(ClaimedRow row, OptionalInt eventVersion) {
+        return nameOf(row).map(name -> name.version(eventVersion).orElse(1)).orElse(1);
+    }
+
+    /** Every valid event name is also a valid command name. */
+    private static Optional<RowName> nameOf(ClaimedRow row) {
+        return RowName.command(row.name()).name();
     }
 
     private static CommandInterceptor adapt(EventInterceptor interceptor) {
@@ -81,51 +111,33 @@ public record ChannelHandlers(String channel, Handlers handlers) {
     }
 
     /** An event handler as a command handler. The context of an event implements both context types. */
-    private interface Adapter extends CommandHandler {
-
-        String name();
-
-        EventHandler handler();
+    record EventAdapter(String name, EventHandler handler) implements CommandHandler {
 
         @Override
-        default Set<String> names() {
-            return Set.of(name());
+        public Set<String> names() {
+            return Set.of(name);
         }
 
         @Override
-        default Optional<Versions> versions() {
-            return handler().versions();
+        public Optional<Versions> versions() {
+            return handler.versions();
         }
 
         @Override
-        default Set<String> roles() {
-            return handler().roles();
+        public Set<String> roles() {
+            return handler.roles();
         }
-    }
-
-    private record UntypedAdapter(String name, EventHandler handler) implements Adapter {
 
         @Override
         public Result handle(CommandContext context) throws Exception {
-            return HandlerInvoker.requireResult(handler, handler.handle((EventContext) context));
-        }
-    }
-
-    private record TypedAdapter<P>(String name, EventPayloadHandler<P> handler) implements Adapter, PayloadHandler<P> {
-
-        @Override
-        public Class<P> payloadType() {
-            return handler.payloadType();
+            EventContext event = (EventContext) context;
+            return HandlerInvoker.requireResult(
+                    handler,
+                    handler instanceof EventPayloadHandler<?> typed ? handle(typed, event) : handler.handle(event));
         }
 
-        @Override
-        public Optional<String> problemIn(P payload) {
-            return handler.problemIn(payload);
-        }
-
-        @Override
-        public Result handle(P payload, CommandContext context) throws Exception {
-            return HandlerInvoker.requireResult(handler, handler.handle(payload, (EventContext) context));
+        private static <P> Result handle(EventPayloadHandler<P> typed, EventContext event) throws Exception {
+            return typed.handle(event.payloadAs(typed.payloadType()), event);
         }
     }
 }

@@ -3,68 +3,41 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
-import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.RowTask;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Diagnoses and logs why rows cannot be claimed, such as SQL errors and long-held locks. Thread-safe. */
+/** Logs why a row cannot be claimed: a long-held lock, or a commit that is not visible yet. Thread-safe. */
 final class ClaimDiagnostics {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClaimDiagnostics.class);
 
-    /** Bounds the sets that suppress repeated log messages. */
+    /** Bounds the set that suppresses repeated log messages. */
     private static final int MAX_LOGGED = 1_000;
 
     private final RowTable table;
-    private final DatabaseMonitor database;
 
     private final Duration handlerTimeout;
 
     /** The number of backoffs from a locked row between two queries for the locking session. */
     private final int backoffsPerLockCheck;
 
-    /** Each SQLSTATE is logged once, because the same error usually affects all rows. */
-    private final Set<String> loggedStates = ConcurrentHashMap.newKeySet();
-
     /** Rows whose locking sessions have been logged. */
     private final Set<UUID> loggedRows = ConcurrentHashMap.newKeySet();
 
     /** @param handlerTimeout the longest time that a worker locks a row or its key */
-    ClaimDiagnostics(RowTable table, DatabaseMonitor database, Duration handlerTimeout) {
+    ClaimDiagnostics(RowTable table, Duration handlerTimeout) {
         this.table = table;
-        this.database = database;
+
         this.handlerTimeout = handlerTimeout;
         this.backoffsPerLockCheck = (int) handlerTimeout.dividedBy(RowResult.MAX_BUSY_BACKOFF) + 10;
-    }
-
-    /** Logs a failed claim, stamp or commit. {@link DatabaseMonitor} reports outages and unmet requirements instead. */
-    void onSqlError(RowTask task, SQLException error) {
-        if (HandlerErrorKind.of(error) == HandlerErrorKind.CONNECTION_LOST || database.confirmOutage(error)) {
-            return;
-        }
-        String state = Objects.requireNonNullElse(error.getSQLState(), "none");
-        if (loggedStates.size() < MAX_LOGGED && loggedStates.add(state)) {
-            LOG.warn(
-                    "The executor cannot lock commands or events in the database, or store"
-                            + " their outcome, and will retry; logged once per SQLSTATE: {}",
-                    task.record(),
-                    error);
-        }
-    }
-
-    /** Returns whether a database-wide outage caused the error. If so, the workers pause until it ends. */
-    boolean isOutage(@Nullable Throwable error, FailurePolicy.Inputs facts) {
-        return FailurePolicy.mayBeOutage(error, facts) && database.confirmOutage(new SQLException(error));
     }
 
     /** Logs when a row stays locked or invisible, and when a locked row is free again. */

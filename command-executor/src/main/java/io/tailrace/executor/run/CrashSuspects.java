@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
@@ -11,6 +12,7 @@ import io.tailrace.executor.reply.ReplyFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * too, the failure stays and the next owner reports it. Suspects of one channel run one at a time, so that a crash
  * costs only one of them an attempt. Thread-safe.
  */
-record CrashSuspects(WorkerContext context) {
+record CrashSuspects(DataSource pool, RowTable table, ExecutorConfig config) {
 
     private static final Logger LOG = LoggerFactory.getLogger(CrashSuspects.class);
 
@@ -30,7 +32,7 @@ record CrashSuspects(WorkerContext context) {
 
     /** Claims a row. Its provisional failure, if any, is removed in the same transaction. */
     Claim claim(Connection connection, RowTask task) throws SQLException {
-        RowTable table = context.table();
+
         ClaimRequest request = task.record().row();
         ClaimState state = ClaimState.of(task);
         if (state.failure != null) {
@@ -54,7 +56,7 @@ record CrashSuspects(WorkerContext context) {
         if (row.isDead() || !WORKER_DIED_ERROR.equals(progress.error())) {
             return false;
         }
-        RetryPolicy policy = context.settings().config().policyOf(row.name());
+        RetryPolicy policy = config.policyOf(row.name());
         return progress.attempts() >= progress.maxAttempts().orElse(policy.maxAttempts());
     }
 
@@ -65,8 +67,7 @@ record CrashSuspects(WorkerContext context) {
     /** Ends the claim's transaction. No reply is sent for the failure while this process lives. */
     void commitProvisionalFailure(Connection connection, RowTask task, Claim claim, RowDecision.Wait failure)
             throws SQLException {
-        Stamp stamp = RowStamper.write(connection, context.table(), claim, failure, false)
-                .orElseThrow(RowStamper::claimLost);
+        Stamp stamp = RowStamper.write(connection, table, claim, failure, false).orElseThrow(RowStamper::claimLost);
         // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
         ClaimState state = ClaimState.of(task);
         state.failure = stamp;
@@ -92,7 +93,7 @@ record CrashSuspects(WorkerContext context) {
         if (marked.isEmpty()) {
             return;
         }
-        try (Connection connection = context.pool().getConnection()) {
+        try (Connection connection = pool.getConnection()) {
             for (RowTask task : marked) {
                 refund(connection, task);
             }
@@ -108,7 +109,7 @@ record CrashSuspects(WorkerContext context) {
     private void refund(Connection connection, RowTask task) throws SQLException {
         ClaimState state = ClaimState.of(task);
         if (state.failure != null && state.beforeFailure != null) {
-            context.table().refundAttempt(connection, state.failure, state.beforeFailure);
+            table.refundAttempt(connection, state.failure, state.beforeFailure);
             connection.commit();
             state.beforeFailure = null;
         }

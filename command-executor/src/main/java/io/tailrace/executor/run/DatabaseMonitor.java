@@ -1,24 +1,27 @@
 package io.tailrace.executor.run;
 
 import com.zaxxer.hikari.HikariDataSource;
-import com.zaxxer.hikari.HikariPoolMXBean;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.KeyedWorkerPool;
+import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.postgres.ConnectFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,16 +37,22 @@ public final class DatabaseMonitor implements AutoCloseable {
 
     private static final Duration MAX_PROBE_INTERVAL = Duration.ofSeconds(2);
 
-    private static final Duration LOGIN_CHECK_INTERVAL = Duration.ofSeconds(5);
+    private static final int LOGIN_CHECK_SECONDS = 5;
 
     private static final String READ_ONLY = "25006";
 
+    private static final int MAX_LOGGED_STATES = 1_000;
+
     private final String source;
-    private final DataSource pool;
+    private final HikariDataSource pool;
     private final RowTable table;
     private final KeyedWorkerPool queues;
     private final ExecutorMetrics metrics;
-    private final ScheduledThreadPoolExecutor prober;
+    private final ScheduledThreadPoolExecutor prober = Daemons.timer("tailrace-executor-prober", 1);
+
+    /** Each SQLSTATE is logged once, because the same error usually affects all rows. */
+    private final Set<String> loggedStates = ConcurrentHashMap.newKeySet();
+
     private Health health = new Health(State.STARTING, "the database has not been checked yet");
 
     /**
@@ -52,13 +61,13 @@ public final class DatabaseMonitor implements AutoCloseable {
      * @param source the source's name, for log messages
      */
     public DatabaseMonitor(
-            String source, DataSource pool, RowTable table, KeyedWorkerPool queues, ExecutorMetrics metrics) {
+            String source, HikariDataSource pool, RowTable table, KeyedWorkerPool queues, ExecutorMetrics metrics) {
         this.source = source;
         this.pool = pool;
         this.table = table;
         this.queues = queues;
         this.metrics = metrics;
-        this.prober = Daemons.timer("tailrace-executor-prober", 1);
+
         queues.pause();
     }
 
@@ -68,11 +77,7 @@ public final class DatabaseMonitor implements AutoCloseable {
      * @throws StartRefused if the database is reachable but does not meet the executor's requirements
      */
     public void start() {
-        var unused = prober.scheduleWithFixedDelay(
-                this::checkLogin,
-                LOGIN_CHECK_INTERVAL.toMillis(),
-                LOGIN_CHECK_INTERVAL.toMillis(),
-                TimeUnit.MILLISECONDS);
+        prober.scheduleWithFixedDelay(this::checkLogin, LOGIN_CHECK_SECONDS, LOGIN_CHECK_SECONDS, TimeUnit.SECONDS);
         try {
             List<String> problems = checkRequirements();
             if (!problems.isEmpty()) {
@@ -92,6 +97,21 @@ public final class DatabaseMonitor implements AutoCloseable {
         }
     }
 
+    /** Logs a failed claim, stamp or commit. An outage or an unmet requirement pauses the workers instead. */
+    void onSqlError(RowTask task, SQLException error) {
+        if (HandlerErrorKind.of(error) == HandlerErrorKind.CONNECTION_LOST || confirmOutage(error)) {
+            return;
+        }
+        String state = Objects.requireNonNullElse(error.getSQLState(), "none");
+        if (loggedStates.size() < MAX_LOGGED_STATES && loggedStates.add(state)) {
+            LOG.warn(
+                    "The executor cannot lock commands or events in the database, or store"
+                            + " their outcome, and will retry; logged once per SQLSTATE: {}",
+                    task.record(),
+                    error);
+        }
+    }
+
     /**
      * Checks on another connection whether a statement failed because of an outage or an unmet requirement. If so,
      * pauses the workers and returns true.
@@ -100,9 +120,7 @@ public final class DatabaseMonitor implements AutoCloseable {
         if (!health().isReady()) {
             return true;
         }
-        if (READ_ONLY.equals(statementError.getSQLState())) {
-            replaceConnections();
-        }
+        replaceConnectionsIfReadOnly(statementError);
         try {
             List<String> problems = checkRequirements();
             if (!problems.isEmpty() && setState(State.WAITING, String.join("; ", problems))) {
@@ -135,10 +153,9 @@ public final class DatabaseMonitor implements AutoCloseable {
     }
 
     /** After a switchover the host name resolves to the new primary, but pooled connections still reach the old one. */
-    private void replaceConnections() {
-        HikariPoolMXBean connections = pool instanceof HikariDataSource hikari ? hikari.getHikariPoolMXBean() : null;
-        if (connections != null) {
-            connections.softEvictConnections();
+    private void replaceConnectionsIfReadOnly(SQLException error) {
+        if (READ_ONLY.equals(error.getSQLState())) {
+            pool.getHikariPoolMXBean().softEvictConnections();
         }
     }
 
@@ -157,9 +174,7 @@ public final class DatabaseMonitor implements AutoCloseable {
             connection.rollback();
             return problems;
         } catch (SQLException e) {
-            if (READ_ONLY.equals(e.getSQLState())) {
-                replaceConnections();
-            }
+            replaceConnectionsIfReadOnly(e);
             throw e;
         }
     }

@@ -1,12 +1,27 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The state of an external handler's run, from the commit of its lease until its result is stamped. One worker uses it at a time.
+ * The run of an external handler, from the commit of its lease until its result is stamped. The worker and the renewal
+ * timer share it.
+ *
+ * <p>Renewal starts after a third of the lease and is retried until it succeeds. If the lease is lost or expires, the
+ * handler is interrupted, because another worker may have the row. Renewal also stops for a handler that ignores its
+ * timeout. The lease is measured on a monotonic clock from before each request, so it expires here no later than in the
+ * database.
  *
  * <table>
  * <caption>Crash points</caption>
@@ -20,22 +35,109 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExternalRun {
 
+    private static final Logger LOG = LoggerFactory.getLogger(ExternalRun.class);
+
+    private static final int RENEWALS_PER_LEASE = 3;
+
+    private static final int CHECKS_PER_LEASE = 12;
+
     final Claim claim;
     final ExternalHandler handler;
     final boolean probe;
-    final ExternalLease lease;
 
-    /** False while the commit of the lease is in doubt. */
+    /** False while the commit of the lease is in doubt. Used only by the worker. */
     boolean started;
 
-    /** Null after a success. Before the run it returns the lease without using an attempt. */
+    /** Null after a success. Before the run it returns the lease without using an attempt. Used only by the worker. */
     @Nullable
     RowDecision failure = new RowDecision.ClaimAgain(BackoffReason.LOST);
 
-    ExternalRun(WorkerContext context, Claim claim, ExternalHandler handler, boolean probe) {
+    private final DataSource pool;
+    private final CommandTable table;
+    private final UUID token = UUID.randomUUID();
+    private final Duration duration;
+    private volatile long renewedAtNanos = System.nanoTime();
+    private boolean abandoned;
+    private HandlerWatchdog.@Nullable WatchedRun run;
+
+    ExternalRun(DataSource pool, Channel channel, Claim claim, ExternalHandler handler, boolean probe) {
+        this.pool = pool;
+        // Only commands have external handlers.
+        this.table = (CommandTable) channel.table();
+        this.duration = channel.config().externalLease();
         this.claim = claim;
         this.handler = handler;
         this.probe = probe;
-        this.lease = new ExternalLease(context, claim);
+    }
+
+    /** Writes the token in the claim's transaction. */
+    void acquireLease(Connection connection) throws SQLException {
+        table.acquireLease(connection, claim, token, duration);
+    }
+
+    /** Turns the lease into a claim of this transaction. Empty when the lease is lost. */
+    Optional<Claim> convertToClaim(Connection connection) throws SQLException {
+        return table.convertToClaim(connection, claim, token);
+    }
+
+    /** The interval at which to call {@link #renewWhenDue}. */
+    Duration checkInterval() {
+        return duration.dividedBy(CHECKS_PER_LEASE);
+    }
+
+    /** Registers the run to abort when the lease is lost, and returns it. */
+    synchronized HandlerWatchdog.WatchedRun attach(HandlerWatchdog.WatchedRun watched) {
+        run = watched;
+        if (abandoned) {
+            watched.abort(HandlerWatchdog.AbortReason.FENCED);
+        }
+        return watched;
+    }
+
+    /** Renews the lease if that is due, and aborts the run if the lease is lost. Never throws. */
+    void renewWhenDue() {
+        if (checkAbandoned()) {
+            return;
+        }
+        long requestNanos = System.nanoTime();
+        if (requestNanos - renewedAtNanos < duration.toNanos() / RENEWALS_PER_LEASE) {
+            return;
+        }
+        try (Connection connection = pool.getConnection()) {
+            boolean stillOwned = table.renewLease(connection, claim.request(), token, duration);
+            connection.commit();
+            if (stillOwned) {
+                renewedAtNanos = requestNanos;
+            } else {
+                abandon("another session has counted an attempt for the row or changed it");
+            }
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("Failed to renew the lease of an external run; will retry: rowId={}", claim.id(), e);
+        }
+        if (System.nanoTime() - renewedAtNanos >= duration.toNanos()) {
+            abandon("its lease could not be renewed in time");
+        }
+    }
+
+    private synchronized boolean checkAbandoned() {
+        if (run != null && run.isStuck()) {
+            abandon("its handler is still running after its timeout, so its lease is no longer renewed");
+        }
+        return abandoned;
+    }
+
+    private synchronized void abandon(String reason) {
+        if (abandoned) {
+            return;
+        }
+        abandoned = true;
+        LOG.warn(
+                "Interrupting an external handler because another worker"
+                        + " may have taken over its command: rowId={} {}",
+                claim.id(),
+                reason);
+        if (run != null) {
+            run.abort(HandlerWatchdog.AbortReason.FENCED);
+        }
     }
 }

@@ -6,10 +6,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.client.Commands;
 import io.tailrace.client.Outbox;
 import io.tailrace.client.TailraceClient;
-import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
@@ -34,7 +32,7 @@ class HandlerContext implements CommandContext {
     private final ClaimRequest request;
     private final ClaimedRow row;
     private final @Nullable Connection connection;
-    private final ChannelSettings settings;
+    private final Channel channel;
     private final CommandHandler handler;
 
     private @Nullable TailraceClient client;
@@ -42,23 +40,18 @@ class HandlerContext implements CommandContext {
     /** Avoids parsing the payload twice, for the payload check and for the handler. */
     private @Nullable Object cachedPayload;
 
-    /** The settings shared by all runs of a channel. */
-    record ChannelSettings(SourceConfig source, OutboxMode outboxMode, String channel, PayloadReader reader) {}
-
-    static HandlerContext of(
-            Claim claim, @Nullable Connection guarded, CommandHandler handler, ChannelSettings settings) {
+    static HandlerContext of(Claim claim, @Nullable Connection guarded, CommandHandler handler, Channel channel) {
         return claim.request().event() == null
-                ? new HandlerContext(claim, guarded, handler, settings)
-                : new EventHandlerContext(claim, guarded, handler, settings);
+                ? new HandlerContext(claim, guarded, handler, channel)
+                : new EventHandlerContext(claim, guarded, handler, channel);
     }
 
-    private HandlerContext(
-            Claim claim, @Nullable Connection guarded, CommandHandler handler, ChannelSettings settings) {
+    private HandlerContext(Claim claim, @Nullable Connection guarded, CommandHandler handler, Channel channel) {
         this.request = claim.request();
         this.row = claim.requireRow();
         this.connection = guarded;
         this.handler = handler;
-        this.settings = settings;
+        this.channel = channel;
     }
 
     @Override
@@ -68,7 +61,7 @@ class HandlerContext implements CommandContext {
 
     @Override
     public String source() {
-        return settings.source().name();
+        return channel.source().name();
     }
 
     @Override
@@ -95,8 +88,8 @@ class HandlerContext implements CommandContext {
     private TailraceClient client() {
         if (client == null) {
             client = TailraceClient.builder()
-                    .tables(settings.source().tables())
-                    .outboxMode(settings.outboxMode())
+                    .tables(channel.source().tables())
+                    .outboxMode(channel.outboxMode())
                     .origin(() -> origin().causedBy(id()))
                     .build();
         }
@@ -110,7 +103,7 @@ class HandlerContext implements CommandContext {
 
     @Override
     public int version() {
-        return settings.reader().version(row, eventVersion(), handler);
+        return channel.handlers().version(row, eventVersion(), handler);
     }
 
     @Override
@@ -134,7 +127,7 @@ class HandlerContext implements CommandContext {
         if (cached != null && cached.getClass() == type) {
             return type.cast(cached);
         }
-        T value = settings.reader().read(row, eventVersion(), handler, type);
+        T value = channel.handlers().read(row, eventVersion(), handler, type);
         cachedPayload = value;
         return value;
     }
@@ -170,14 +163,13 @@ class HandlerContext implements CommandContext {
 
     private static final class EventHandlerContext extends HandlerContext implements EventContext {
 
-        EventHandlerContext(
-                Claim claim, @Nullable Connection guarded, CommandHandler handler, ChannelSettings settings) {
-            super(claim, guarded, handler, settings);
+        EventHandlerContext(Claim claim, @Nullable Connection guarded, CommandHandler handler, Channel channel) {
+            super(claim, guarded, handler, channel);
         }
 
         @Override
         public String subscription() {
-            return super.settings.channel();
+            return super.channel.handlers().channel();
         }
 
         @Override

@@ -1,19 +1,19 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.contract.SafeText;
-import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.GuardedConnection;
 import io.tailrace.executor.claim.ManagedConnection;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.EventContext;
-import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.EventPayloadHandler;
 import io.tailrace.executor.handler.PayloadHandler;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunningCommand;
+import io.tailrace.executor.run.ChannelHandlers.EventAdapter;
+import io.tailrace.executor.run.HandlerWatchdog.AbortReason;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -39,69 +39,40 @@ public final class HandlerInvoker {
 
     private static final Logger LOG = LoggerFactory.getLogger(HandlerInvoker.class);
 
+    private final Channel channel;
     private final HandlerWatchdog watchdog;
     private final List<CommandInterceptor> interceptors;
-    private final HandlerContext.ChannelSettings shared;
-    private final Duration timeout;
     private final BiConsumer<String, Duration> durations;
 
     /** @param durations receives the row's name and the duration of each run */
-    public HandlerInvoker(
-            HandlerWatchdog watchdog,
-            SourceConfig source,
-            OutboxMode outboxMode,
-            Duration timeout,
-            ChannelHandlers channelHandlers,
-            BiConsumer<String, Duration> durations) {
-
+    public HandlerInvoker(Channel channel, HandlerWatchdog watchdog, BiConsumer<String, Duration> durations) {
+        this.channel = channel;
         this.watchdog = watchdog;
-        this.interceptors = channelHandlers.interceptors();
-        this.shared = new HandlerContext.ChannelSettings(
-                source,
-                outboxMode,
-                channelHandlers.channel(),
-                new PayloadReader(channelHandlers.upcasters(), channelHandlers.codec()));
-        this.timeout = timeout;
+        this.interceptors = channel.handlers().interceptors();
         this.durations = durations;
     }
 
     /** Runs a handler in the claim's transaction. */
-    HandlerOutcome call(CommandHandler handler, Connection connection, Claim claim) {
-        return call(handler, connection, claim, timeout);
-    }
-
-    /** @param limit applies if it is shorter than the handler timeout */
-    HandlerOutcome call(CommandHandler handler, Connection connection, Claim claim, Duration limit) {
-        Duration shorter = limit.compareTo(timeout) < 0 ? limit : timeout;
-        GuardedConnection guarded = new GuardedConnection(connection);
-        Invocation call = new Invocation(
-                handler, HandlerContext.of(claim, guarded.handlerConnection(), handler, shared), connection);
-        try {
-            return call.run(() -> watchdog.watch(connection, shorter, claim.id(), claim.name()));
-        } finally {
-            guarded.invalidate();
+    HandlerOutcome call(CommandHandler handler, Connection connection, Claim claim, Duration timeout) {
+        try (GuardedConnection guarded = new GuardedConnection(connection)) {
+            HandlerContext context = HandlerContext.of(claim, guarded.handlerConnection(), handler, channel);
+            return new Invocation(handler, context, connection).run(() -> watchdog.watch(connection, timeout, claim));
         }
     }
 
     /** Runs a handler without a connection and renews its lease. Interceptors are left out, since they may need the transaction. */
-    HandlerOutcome callExternal(ExternalHandler handler, Claim claim, ExternalLease lease) {
-        Invocation call = new Invocation(handler, HandlerContext.of(claim, null, handler, shared), null);
-        Duration limit = timeoutOf(handler);
-        Future<?> renewal = watchdog.scheduleRenewal(lease.checkInterval(), lease::renewWhenDue);
+    HandlerOutcome callExternal(ExternalRun run, Duration timeout) {
+        Invocation call = new Invocation(run.handler, HandlerContext.of(run.claim, null, run.handler, channel), null);
+        Future<?> renewal = watchdog.scheduleRenewal(run.checkInterval(), run::renewWhenDue);
         try {
-            HandlerOutcome outcome =
-                    call.run(() -> lease.attach(watchdog.watch(null, limit, claim.id(), claim.name())));
+            HandlerOutcome outcome = call.run(() -> run.attach(watchdog.watch(null, timeout, run.claim)));
             // A returned result counts even if the run was interrupted, because the external effect has happened.
             return outcome.result() == null
                     ? outcome
-                    : new HandlerOutcome(outcome.result(), null, HandlerWatchdog.AbortReason.NONE, false);
+                    : new HandlerOutcome(outcome.result(), null, AbortReason.NONE, false, false);
         } finally {
             renewal.cancel(false);
         }
-    }
-
-    Duration timeoutOf(ExternalHandler handler) {
-        return handler.timeout().orElse(timeout);
     }
 
     static Result requireResult(Object owner, @Nullable Result result) {
@@ -117,7 +88,7 @@ public final class HandlerInvoker {
         private final CommandHandler handler;
         private final HandlerContext context;
         private final @Nullable Connection connection;
-        private HandlerWatchdog.AbortReason abortReason = HandlerWatchdog.AbortReason.NONE;
+        private AbortReason abortReason = AbortReason.NONE;
         private boolean started;
         private boolean interrupted;
 
@@ -150,11 +121,7 @@ public final class HandlerInvoker {
                 }
             }
             return new HandlerOutcome(
-                    result,
-                    thrown,
-                    abortReason,
-                    started,
-                    interrupted && abortReason == HandlerWatchdog.AbortReason.NONE);
+                    result, thrown, abortReason, started, interrupted && abortReason == AbortReason.NONE);
         }
 
         /** The reason to reject the row without running its handler. */
@@ -165,10 +132,17 @@ public final class HandlerInvoker {
                         + ", but the user who " + (context instanceof EventContext ? "published" : "scheduled")
                         + " the row has none of them");
             }
+            if (handler instanceof EventAdapter event && event.handler() instanceof EventPayloadHandler<?> typed) {
+                return checkPayload(typed);
+            }
             return handler instanceof PayloadHandler<?> typed ? checkPayload(typed) : Optional.empty();
         }
 
         private <P> Optional<String> checkPayload(PayloadHandler<P> typed) throws PayloadUnreadable {
+            return typed.problemIn(context.payloadAs(typed.payloadType()));
+        }
+
+        private <P> Optional<String> checkPayload(EventPayloadHandler<P> typed) throws PayloadUnreadable {
             return typed.problemIn(context.payloadAs(typed.payloadType()));
         }
 
@@ -182,7 +156,8 @@ public final class HandlerInvoker {
                 throw e;
             } finally {
                 abortReason = watched.finish();
-                interrupted |= watched.isInterruptedExternally();
+                // Clears the interrupt status, so that it cannot affect the thread's next work.
+                interrupted |= Thread.interrupted();
                 durations.accept(context.name(), Duration.ofNanos(System.nanoTime() - start));
             }
         }

@@ -18,14 +18,6 @@ record HandlerOutcome(
         boolean started,
         boolean interruptedExternally) {
 
-    HandlerOutcome(
-            @Nullable Result result,
-            @Nullable Throwable thrown,
-            HandlerWatchdog.AbortReason abortReason,
-            boolean started) {
-        this(result, thrown, abortReason, started, false);
-    }
-
     boolean isSuccess() {
         return result instanceof Result.Success && thrown == null && abortReason == HandlerWatchdog.AbortReason.NONE;
     }

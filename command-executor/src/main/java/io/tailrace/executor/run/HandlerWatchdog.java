@@ -3,6 +3,7 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.SafeText;
+import io.tailrace.executor.claim.Claim;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -54,8 +55,8 @@ public final class HandlerWatchdog implements AutoCloseable {
      *
      * @param connection the connection whose statement an abort cancels; null for an external handler
      */
-    WatchedRun watch(@Nullable Connection connection, Duration timeout, UUID rowId, String name) {
-        WatchedRun run = new WatchedRun(Thread.currentThread(), connection, rowId, name);
+    WatchedRun watch(@Nullable Connection connection, Duration timeout, Claim claim) {
+        WatchedRun run = new WatchedRun(connection, claim);
         activeRuns.add(run);
         run.timeoutTask =
                 timer.schedule(() -> run.abort(AbortReason.TIMEOUT), timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -83,15 +84,14 @@ public final class HandlerWatchdog implements AutoCloseable {
      */
     public Health health() {
         List<WatchedRun> runs = stuckRuns();
-        return runs.isEmpty()
-                ? Health.ready()
-                : new Health(
-                        Health.State.WAITING,
-                        "a handler is still running after its timeout and ignores the interrupt: rowId=%s name=%s%s"
-                                .formatted(
-                                        runs.get(0).rowId,
-                                        runs.get(0).name,
-                                        runs.size() == 1 ? "" : ", and %d more".formatted(runs.size() - 1)));
+        if (runs.isEmpty()) {
+            return Health.ready();
+        }
+        String more = runs.size() == 1 ? "" : ", and %d more".formatted(runs.size() - 1);
+        return new Health(
+                Health.State.WAITING,
+                "a handler is still running after its timeout and ignores the interrupt: rowId=%s name=%s%s"
+                        .formatted(runs.get(0).rowId, runs.get(0).name, more));
     }
 
     private List<WatchedRun> stuckRuns() {
@@ -113,7 +113,7 @@ public final class HandlerWatchdog implements AutoCloseable {
     /** A running handler that can be aborted. */
     final class WatchedRun {
 
-        private final Thread thread;
+        private final Thread thread = Thread.currentThread();
         private final @Nullable Connection connection;
         private final UUID rowId;
         private final String name;
@@ -125,22 +125,13 @@ public final class HandlerWatchdog implements AutoCloseable {
 
         private AbortReason abortReason = AbortReason.NONE;
 
-        /** Whether other code interrupted the thread and the handler left the interrupt status set. */
-        private boolean interruptedExternally;
-
-        private WatchedRun(Thread thread, @Nullable Connection connection, UUID rowId, String name) {
-            this.thread = thread;
+        private WatchedRun(@Nullable Connection connection, Claim claim) {
             this.connection = connection;
-            this.rowId = rowId;
-            this.name = SafeText.of(name);
+            this.rowId = claim.id();
+            this.name = SafeText.of(claim.name());
         }
 
-        /** Aborts the run because its lease is lost. */
-        void fence() {
-            abort(AbortReason.FENCED);
-        }
-
-        private synchronized void abort(AbortReason reason) {
+        synchronized void abort(AbortReason reason) {
             if (finished || abortReason != AbortReason.NONE) {
                 return;
             }
@@ -191,15 +182,8 @@ public final class HandlerWatchdog implements AutoCloseable {
                     stuck = false;
                     LOG.info("A handler that ignored its timeout has returned: rowId={} name={}", rowId, name);
                 }
-                // Clear the interrupt status, so that it cannot affect the thread's next work.
-                interruptedExternally = Thread.interrupted() && abortReason == AbortReason.NONE;
                 return abortReason;
             }
-        }
-
-        /** Valid after {@link #finish}. An interrupt from other code should be passed on to the thread's owner. */
-        synchronized boolean isInterruptedExternally() {
-            return interruptedExternally;
         }
     }
 }

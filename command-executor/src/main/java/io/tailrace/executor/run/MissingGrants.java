@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Tracks handlers that fail for lack of a database privilege. Their rows wait without using an attempt, and the
  * executor reports that it is not ready. Thread-safe.
  */
-public final class MissingGrants {
+final class MissingGrants {
 
     private static final Logger LOG = LoggerFactory.getLogger(MissingGrants.class);
 
@@ -68,12 +68,12 @@ public final class MissingGrants {
     }
 
     /** Ready, or one of the refusals. */
-    public Health health() {
+    Health health() {
         expire();
         return refusals.values().stream()
                 .findFirst()
                 .map(refusal -> new Health(Health.State.WAITING, refusal.detail()))
-                .orElseGet(() -> new Health(Health.State.READY, ""));
+                .orElseGet(Health::ready);
     }
 
     private void expire() {

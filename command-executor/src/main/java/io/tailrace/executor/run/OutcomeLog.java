@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.Health;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
@@ -13,21 +14,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reports the committed outcome of each row to the log, the metrics and the health check. Thread-safe. */
-final class OutcomeLog {
+public final class OutcomeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutcomeLog.class);
 
-    private final WorkerContext context;
+    private final ChannelHandlers handlers;
+    private final ExecutorMetrics metrics;
+    private final MissingGrants grants = new MissingGrants();
     private final UnavailabilityTracker unavailableRows;
 
-    OutcomeLog(WorkerContext context) {
-        this.context = context;
-        this.unavailableRows = new UnavailabilityTracker(context.metrics(), System::nanoTime);
+    public OutcomeLog(ChannelHandlers handlers, ExecutorMetrics metrics) {
+        this.handlers = handlers;
+        this.metrics = metrics;
+        this.unavailableRows = new UnavailabilityTracker(metrics, System::nanoTime);
+    }
+
+    public Health health() {
+        return grants.health();
     }
 
     void completed(Claim claim) {
         unavailableRows.clear(claim.id());
-        context.grants().onCompleted(claim.id(), claim.name());
+        grants.onCompleted(claim.id(), claim.name());
         count(claim.name(), Outcome.COMPLETED);
     }
 
@@ -41,7 +49,7 @@ final class OutcomeLog {
 
     void stamped(ClaimedRow row, Stamp stamp, RowDecision decision, boolean stopsKey) {
         ErrorDetails errorDetails = decision.errorDetails();
-        context.grants().onWaiting(stamp.id(), row.name(), errorDetails);
+        grants.onWaiting(stamp.id(), row.name(), errorDetails);
         count(row.name(), decision.outcome());
         if (decision.outcome() == Outcome.UNAVAILABLE && errorDetails != null) {
             unavailableRows.record(
@@ -49,9 +57,9 @@ final class OutcomeLog {
         } else {
             unavailableRows.clear(stamp.id());
         }
-        String subject = context.channelHandlers().logSubject();
+        String subject = handlers.isCommands() ? "Command" : "Event of " + handlers.channel();
         if (decision instanceof RowDecision.MarkDead dead) {
-            context.metrics().recordAttempts(label(row.name()), dead.attemptsUsed());
+            metrics.recordAttempts(label(row.name()), dead.attemptsUsed());
             LOG.warn(
                     "{} is dead{}: {} reason={} attempts={} error={}",
                     subject,
@@ -61,7 +69,7 @@ final class OutcomeLog {
                     stamp.attempts(),
                     SafeText.of(dead.errorDetails().errorClass()));
         } else if (decision instanceof RowDecision.Wait wait) {
-            context.metrics().recordAttempts(label(row.name()), wait.attemptsUsed());
+            metrics.recordAttempts(label(row.name()), wait.attemptsUsed());
             if (wait.attemptsUsed() > 0 && errorDetails != null) {
                 LOG.info(
                         "{} failed and will be retried: {} attempt={} waitMs={} error={}; see last_error of its row",
@@ -75,11 +83,11 @@ final class OutcomeLog {
     }
 
     void count(String name, Outcome outcome) {
-        context.metrics().recordOutcome(label(name), outcome);
+        metrics.recordOutcome(label(name), outcome);
     }
 
     private String label(String name) {
-        return context.channelHandlers().hasHandler(name) ? name : ExecutorMetrics.NO_HANDLER;
+        return handlers.hasHandler(name) ? name : ExecutorMetrics.NO_HANDLER;
     }
 
     private static String describe(ClaimedRow row, Stamp stamp) {

@@ -14,13 +14,13 @@ import io.tailrace.executor.claim.EventContent.RawMetadata;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Loads an event's payload from the raw topic when a redelivered record omits it. This is rare, so each call opens its
  * own consumer. Thread-safe.
  */
-public final class RawPayloadLoader {
+public record RawPayloadLoader(KafkaConfig kafka, String topic) {
 
     private static final Logger LOG = LoggerFactory.getLogger(RawPayloadLoader.class);
 
@@ -37,40 +37,15 @@ public final class RawPayloadLoader {
     /** Kept short, because the row stays locked during the read. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(3);
 
-    private final KafkaConfig kafka;
-    private final String topic;
-
-    public RawPayloadLoader(KafkaConfig kafka, String topic) {
-        this.kafka = kafka;
-        this.topic = topic;
-    }
-
     /**
-     * The result of loading a payload.
+     * Returns the claim with its payload. Empty if the record omits the payload and the raw topic no longer has it.
      *
-     * @param claim includes the payload if loading succeeded
-     * @param failure null if loading succeeded
+     * @throws KafkaException if Kafka does not respond in time
      */
-    record LoadResult(Claim claim, @Nullable LoadFailure failure) {
-
-        static LoadResult of(Claim claim) {
-            return new LoadResult(claim, null);
-        }
-    }
-
-    /** The reason why a payload could not be loaded. */
-    enum LoadFailure {
-        /** The raw topic no longer has the payload. */
-        GONE,
-        /** Kafka did not respond in time. */
-        UNREACHABLE
-    }
-
-    /** Returns the claim unchanged unless its record omits the payload. */
-    LoadResult load(Claim claim) {
+    Optional<Claim> load(Claim claim) {
         EventContent event = claim.request().event();
         if (event == null || !event.payloadOmitted()) {
-            return LoadResult.of(claim);
+            return Optional.of(claim);
         }
         RawMetadata raw = event.raw();
         TopicPartition partition = new TopicPartition(topic, raw.partition());
@@ -89,20 +64,17 @@ public final class RawPayloadLoader {
                     return extractPayload(record, raw, claim);
                 }
             }
-            return raw.offset() < end
-                    ? new LoadResult(claim, LoadFailure.UNREACHABLE)
-                    : new LoadResult(claim, LoadFailure.GONE);
+            if (raw.offset() < end) {
+                throw new KafkaException("no record arrived from " + partition + "@" + raw.offset());
+            }
         } catch (OffsetOutOfRangeException e) {
             LOG.debug("Raw event is no longer retained: {}@{}", partition, raw.offset(), e);
-            return new LoadResult(claim, LoadFailure.GONE);
-        } catch (KafkaException outOfReach) {
-            LOG.debug("Failed to read raw event: {}@{}", partition, raw.offset(), outOfReach);
-            return new LoadResult(claim, LoadFailure.UNREACHABLE);
         }
+        return Optional.empty();
     }
 
     /** Checks the event id, because a recreated topic has a different record at the same offset. */
-    private static LoadResult extractPayload(ConsumerRecord<byte[], byte[]> record, RawMetadata raw, Claim claim) {
+    private static Optional<Claim> extractPayload(ConsumerRecord<byte[], byte[]> record, RawMetadata raw, Claim claim) {
         Headers headers = KafkaHeaders.fromKafka(record.headers());
         boolean sameEvent = record.offset() == raw.offset()
                 && headers.text(HeaderName.CE_ID)
@@ -111,8 +83,8 @@ public final class RawPayloadLoader {
         boolean isOmitted =
                 headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent();
         return sameEvent && !isOmitted
-                ? LoadResult.of(claim.withPayload(
+                ? Optional.of(claim.withPayload(
                         record.value() == null ? null : Bytes.of(record.value()), CustomHeaders.toJson(headers)))
-                : new LoadResult(claim, LoadFailure.GONE);
+                : Optional.empty();
     }
 }

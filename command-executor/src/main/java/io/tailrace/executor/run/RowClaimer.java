@@ -3,6 +3,7 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.ExternalHandler;
@@ -11,10 +12,15 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Claims a due row and decides whether its handler runs. Thread-safe. */
 record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostics diagnostics) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RowClaimer.class);
 
     private static final RowDecision REPORT = new RowDecision.Report();
 
@@ -38,25 +44,29 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
         diagnostics.onClaim(connection, task, claim.verdict());
         RowDecision withoutRun = switch (claim.verdict()) {
             case BUSY, UNSEEN, EARLY, GONE, SETTLED, REPEAT, DEAD, BEHIND -> REPORT;
-            case EXPIRED -> FailurePolicy.leaseExpired(context.decisionInputs(task, claim));
+            case EXPIRED -> policy(claim, task).leaseExpired();
             case RUN -> earlierDecision(task, claim);
         };
         if (withoutRun != null) {
             return new Claimed(claim, withoutRun);
         }
-        RawPayloadLoader.LoadResult loaded = context.payloads().load(claim);
-        if (loaded.failure() != null) {
-            return new Claimed(
-                    claim, FailurePolicy.payloadMissing(loaded.failure(), context.decisionInputs(task, claim)));
+        try {
+            Optional<Claim> loaded = context.payloads().load(claim);
+            if (loaded.isEmpty()) {
+                return new Claimed(claim, policy(claim, task).payloadGone());
+            }
+            claim = loaded.get();
+        } catch (KafkaException unreachable) {
+            LOG.debug("Failed to read raw event: {}", task.record(), unreachable);
+            return new Claimed(claim, policy(claim, task).payloadUnreachable());
         }
-        claim = loaded.claim();
         RowDecision decision = findHandler(connection, task, claim);
         // For an external handler the lease counts the attempt after a crash.
         if (decision instanceof RowDecision.RunHandler run
                 && !(run.handler() instanceof ExternalHandler)
                 && suspects.needsProvisionalFailure(task)) {
             suspects.commitProvisionalFailure(
-                    connection, task, claim, FailurePolicy.provisionalFailure(context.decisionInputs(task, claim)));
+                    connection, task, claim, policy(claim, task).provisionalFailure());
             return claim(connection, task);
         }
         return new Claimed(claim, decision);
@@ -65,24 +75,24 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
     /** The decision that the router or an earlier run has already made, if any. */
     private @Nullable RowDecision earlierDecision(RowTask task, Claim claim) {
         if (task.record().row().rejected()) {
-            return FailurePolicy.rejectedByRouter(
-                    task.record().headers(), context.decisionInputs(task, claim).mask());
+            return policy(claim, task).rejectedByRouter(task.record().headers());
         }
         RowDecision unstamped = ClaimState.of(task).unstamped;
         if (unstamped != null) {
             return unstamped;
         }
-        return suspects.crashedInLastAttempt(claim.requireRow()) ? FailurePolicy.crashedInLastAttempt() : null;
+        return suspects.crashedInLastAttempt(claim.requireRow()) ? FailurePolicy.CRASHED_IN_LAST_ATTEMPT : null;
     }
 
     private RowDecision findHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
-        Optional<CommandHandler> handler = context.channelHandlers().findHandler(claim);
-        Optional<PeerExecutors.Target> peer =
-                handler.isPresent() ? Optional.empty() : context.peers().nextTarget(task.record());
+        Optional<CommandHandler> handler = context.channel().handlers().findHandler(claim);
+        PeerDiscovery peers = context.peers();
+        Optional<PeerDiscovery.Target> peer =
+                handler.isPresent() || peers == null ? Optional.empty() : peers.nextTarget(task.record());
         if (peer.isPresent()) {
             return forward(task, claim, peer.get());
         }
-        return switch (context.pauses().check(connection, claim.name(), claim.id(), handler.isPresent())) {
+        return switch (context.pauses().check(connection, claim, handler.isPresent())) {
             case RUN -> new RowDecision.RunHandler(handler.orElseThrow(), false);
             case PROBE -> new RowDecision.RunHandler(handler.orElseThrow(), true);
             case PAUSED -> new RowDecision.Pause(claim.name(), null);
@@ -95,7 +105,7 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
      * The command first gets a place and passes through its lane. That blocks its key, and the router dispatches it
      * again if no executor replies. The claim fences a duplicate.
      */
-    private static RowDecision forward(RowTask task, Claim claim, PeerExecutors.Target peer) {
+    private static RowDecision forward(RowTask task, Claim claim, PeerDiscovery.Target peer) {
         if (!task.record().isFromLane() || claim.requireRow().progress().place() == null) {
             return ENTER_LANE;
         }
@@ -107,14 +117,18 @@ record RowClaimer(WorkerContext context, CrashSuspects suspects, ClaimDiagnostic
             throws SQLException {
         context.metrics().recordMissingHandler();
         if (claim.request().event() != null && !wait) {
-            return FailurePolicy.eventHandlerMissing(context.decisionInputs(task, claim));
+            return policy(claim, task).eventHandlerMissing();
         }
-        RowDecision decision = FailurePolicy.handlerMissing(
-                claim.requireRow(), wait, context.pauses().describeMissingHandler(claim.name()));
+        RowDecision decision =
+                policy(claim, task).handlerMissing(wait, context.pauses().describeMissingHandler(claim.name()));
         if (decision instanceof RowDecision.Pause) {
             // Commits with the stamp.
             context.pauses().pauseForMissingHandler(connection, claim.name());
         }
         return decision;
+    }
+
+    private FailurePolicy policy(Claim claim, RowTask task) {
+        return context.channel().policy(claim, task);
     }
 }

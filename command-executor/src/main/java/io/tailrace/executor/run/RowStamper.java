@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.Claim;
@@ -45,18 +46,18 @@ final class RowStamper {
 
     private final RowTable table;
     private final ReplySender replies;
-    private final RunSettings settings;
+    private final ExecutorConfig config;
     private final CommandScrubber scrubber;
     private final ExecutorMetrics metrics;
     private final OutcomeLog log;
 
-    RowStamper(WorkerContext context, OutcomeLog log) {
-        this.table = context.table();
+    RowStamper(WorkerContext context) {
+        this.table = context.channel().table();
         this.replies = context.replies();
-        this.settings = context.settings();
+        this.config = context.channel().config();
         this.metrics = context.metrics();
         this.scrubber = context.scrubber();
-        this.log = log;
+        this.log = context.log();
     }
 
     /** Commits the completion with the handler's writes. Empty if the claim is lost; the caller must then roll back. */
@@ -100,7 +101,7 @@ final class RowStamper {
             return reply(task, ReplyFactory.forwarded(task.record(), to.partition(), to.forwardedBy()));
         }
         ClaimedRow row = claim.requireRow();
-        boolean stopsKey = row.orderingKey() != null && settings.config().haltsKey(row.name());
+        boolean stopsKey = row.orderingKey() != null && config.haltsKey(row.name());
         Stamp stamp = write(connection, table, claim, decision, stopsKey).orElseThrow(RowStamper::claimLost);
         RowResult result;
         if (decision instanceof RowDecision.MarkDead markDead) {
@@ -270,7 +271,7 @@ final class RowStamper {
 
     /** When a lane overflows, the router must know whether a blocked row's dead letter would stop the key. */
     private ExecutorReply withKeyPolicy(ExecutorReply reply, String name) {
-        return reply.kind() == RecordKind.BEHIND && settings.config().haltsKey(name) ? reply.withStopsKey() : reply;
+        return reply.kind() == RecordKind.BEHIND && config.haltsKey(name) ? reply.withStopsKey() : reply;
     }
 
     private RowResult done(RowTask task, Claim claim) {

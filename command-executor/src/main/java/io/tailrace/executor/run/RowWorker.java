@@ -10,10 +10,12 @@ import io.tailrace.executor.consumer.QueueProcessor;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Transactions;
+import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.run.RowResult.Commit;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,25 +36,24 @@ public final class RowWorker implements QueueProcessor {
     private static final RowDecision OUTAGE = new RowDecision.ClaimAgain(BackoffReason.OUTAGE);
 
     private final WorkerContext context;
+    private final Channel channel;
     private final SharedTransactionRunner shared;
     private final RowClaimer claimer;
     private final HandlerInvoker invoker;
     private final RowStamper stamper;
     private final CrashSuspects suspects;
-    private final CircuitBreakerReporter breakers;
-    private final ClaimDiagnostics diagnostics;
 
-    public RowWorker(WorkerContext context, HandlerInvoker invoker) {
+    public RowWorker(WorkerContext context, HandlerWatchdog watchdog) {
         this.context = context;
-        this.invoker = invoker;
-        this.suspects = new CrashSuspects(context);
-        this.breakers = new CircuitBreakerReporter(context.pauses());
-        this.diagnostics = new ClaimDiagnostics(
-                context.table(), context.database(), context.settings().config().handlerTimeout());
-        this.claimer = new RowClaimer(context, suspects, diagnostics);
-        OutcomeLog log = new OutcomeLog(context);
-        this.stamper = new RowStamper(context, log);
-        this.shared = new SharedTransactionRunner(context, invoker, log);
+        this.channel = context.channel();
+        this.invoker = new HandlerInvoker(channel, watchdog, context.metrics()::recordDuration);
+        this.suspects = new CrashSuspects(context.pool(), channel.table(), channel.config());
+        this.claimer = new RowClaimer(
+                context,
+                suspects,
+                new ClaimDiagnostics(channel.table(), channel.config().handlerTimeout()));
+        this.stamper = new RowStamper(context);
+        this.shared = new SharedTransactionRunner(context, invoker);
     }
 
     @Override
@@ -89,7 +90,7 @@ public final class RowWorker implements QueueProcessor {
                 batch.add(backOff(batch.current(), error));
             }
         }
-        batch.flush(connection, context.table());
+        batch.flush(connection, channel.table());
     }
 
     private RowResult process(Connection connection, KeyBatch batch) throws SQLException {
@@ -100,9 +101,11 @@ public final class RowWorker implements QueueProcessor {
         }
         context.metrics().recordDueLag(claim.requireRow().lagMillis());
         if (run.handler() instanceof ExternalHandler handler) {
-            return lease(connection, batch.current(), new ExternalRun(context, claim, handler, run.probe()));
+            return lease(
+                    connection, batch.current(), new ExternalRun(context.pool(), channel, claim, handler, run.probe()));
         }
-        HandlerOutcome outcome = invoker.call(run.handler(), connection, claim);
+        HandlerOutcome outcome =
+                invoker.call(run.handler(), connection, claim, channel.config().handlerTimeout());
         if (outcome.isSuccess()) {
             return complete(connection, batch, claim, run.probe());
         }
@@ -121,35 +124,32 @@ public final class RowWorker implements QueueProcessor {
     /** The handler's writes and the completion commit together or not at all. */
     private RowResult complete(Connection connection, KeyBatch batch, Claim claim, boolean probe) {
         RowTask task = batch.current();
-        boolean async = context.table().allowsAsyncCommit() && !probe && batch.hasNext();
+        boolean async = channel.table().allowsAsyncCommit() && !probe && batch.hasNext();
         try {
             Optional<RowResult> completed = stamper.complete(connection, task, claim, async);
             if (completed.isEmpty()) {
-                return claimAgain(connection, task, FailurePolicy.claimLost(context.decisionInputs(task, claim)));
+                return claimAgain(connection, task, channel.policy(claim, task).claimLost(null));
             }
-            breakers.onSuccess(claim, probe);
+            context.pauses().onSuccess(claim, probe);
             return completed.get();
         } catch (SQLException thrown) {
             SQLException error = withSqlState(connection, thrown);
             // Before the outage check: this transaction may hold the resource that the server lacks.
             rollback(connection);
-            FailurePolicy.Inputs decisionInputs = context.decisionInputs(task, claim);
-            boolean outage = diagnostics.isOutage(error, decisionInputs);
-            return claimAgain(
-                    connection, task, outage ? OUTAGE : FailurePolicy.afterCommitFailure(error, decisionInputs));
+            FailurePolicy policy = channel.policy(claim, task);
+            return claimAgain(connection, task, isOutage(error, policy) ? OUTAGE : policy.afterCommitFailure(error));
         }
     }
 
     /** Rolls back the handler's writes and stamps the failure, if possible in the same transaction. */
     private RowResult fail(Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, boolean probe) {
         RowTask task = batch.current();
-        SQLException rollbackError = undoHandler(connection, context.table(), outcome);
-        FailurePolicy.Inputs decisionInputs = context.decisionInputs(task, claim);
+        SQLException rollbackError = undoHandler(connection, channel.table(), outcome);
+        FailurePolicy policy = channel.policy(claim, task);
         boolean outage = rollbackError == null
                 && outcome.abortReason() == HandlerWatchdog.AbortReason.NONE
-                && diagnostics.isOutage(outcome.thrown(), decisionInputs);
-        RowDecision decision = breakers.onFailure(
-                outage ? OUTAGE : FailurePolicy.afterRun(outcome, rollbackError, decisionInputs), claim, probe);
+                && isOutage(outcome.thrown(), policy);
+        RowDecision decision = reportToBreaker(outage ? OUTAGE : policy.afterRun(outcome, rollbackError), claim, probe);
         // A savepoint does not undo the entities and callbacks that a transaction manager holds.
         boolean undone = rollbackError == null && !ManagedConnection.isManaged(connection);
         if (undone && !(decision instanceof RowDecision.ClaimAgain)) {
@@ -160,6 +160,27 @@ public final class RowWorker implements QueueProcessor {
             }
         }
         return claimAgain(connection, task, decision);
+    }
+
+    /** Returns whether a database-wide outage caused the error. If so, the workers pause until it ends. */
+    private boolean isOutage(@Nullable Throwable error, FailurePolicy policy) {
+        return policy.mayBeOutage(error) && context.database().confirmOutage(new SQLException(error));
+    }
+
+    /** Returns the decision to apply: a probe whose dependency is still unavailable is paused again. */
+    private RowDecision reportToBreaker(RowDecision decision, Claim claim, boolean probe) {
+        if (decision instanceof RowDecision.Wait wait
+                && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE
+                && wait.errorDetails() != null) {
+            Duration retryAfter =
+                    Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
+            context.pauses().onUnavailable(claim, wait.errorDetails().message(), retryAfter, probe);
+            return probe ? new RowDecision.Pause(claim.name(), wait.errorDetails()) : decision;
+        }
+        if (!(decision instanceof RowDecision.ClaimAgain)) {
+            context.pauses().onFailure(claim, probe);
+        }
+        return decision;
     }
 
     /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
@@ -181,7 +202,7 @@ public final class RowWorker implements QueueProcessor {
     }
 
     private static RowResult lease(Connection connection, RowTask task, ExternalRun run) throws SQLException {
-        run.lease.acquire(connection);
+        run.acquireLease(connection);
         // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
         ClaimState.of(task).external = run;
         connection.commit();
@@ -193,14 +214,14 @@ public final class RowWorker implements QueueProcessor {
         ExternalRun run = Objects.requireNonNull(state.external);
         // After an unexpected exception below, the lease expires and uses an attempt.
         state.external = null;
-        HandlerOutcome outcome = invoker.callExternal(run.handler, run.claim, run.lease);
+        Duration timeout = run.handler.timeout().orElse(channel.config().handlerTimeout());
+        HandlerOutcome outcome = invoker.callExternal(run, timeout);
         if (outcome.isSuccess()) {
             run.failure = null;
         } else {
-            FailurePolicy.Inputs decisionInputs =
-                    context.settings().decisionInputs(run.claim, state.conflicts, invoker.timeoutOf(run.handler));
-            run.failure =
-                    breakers.onFailure(FailurePolicy.afterRun(outcome, null, decisionInputs), run.claim, run.probe);
+            RowDecision decision =
+                    channel.policy(run.claim, state.conflicts, timeout).afterRun(outcome, null);
+            run.failure = reportToBreaker(decision, run.claim, run.probe);
         }
         run.started = true;
         state.external = run;
@@ -210,7 +231,7 @@ public final class RowWorker implements QueueProcessor {
         RowTask task = batch.current();
         ClaimState state = ClaimState.of(task);
         ExternalRun run = Objects.requireNonNull(state.external);
-        Claim claim = run.lease.convertToClaim(connection).orElse(null);
+        Claim claim = run.convertToClaim(connection).orElse(null);
         if (claim == null) {
             connection.rollback();
             state.external = null;
@@ -226,7 +247,7 @@ public final class RowWorker implements QueueProcessor {
         RowDecision failure = run.failure;
         if (failure == null) {
             RowResult result = stamper.completeExternal(connection, task, claim);
-            breakers.onSuccess(claim, run.probe);
+            context.pauses().onSuccess(claim, run.probe);
             return result;
         }
         if (failure instanceof RowDecision.ClaimAgain repeat) {
@@ -244,8 +265,7 @@ public final class RowWorker implements QueueProcessor {
     private void withConnection(KeyBatch batch, BatchAction action) {
         Connection connection;
         try {
-            Optional<Transactions> manager =
-                    context.channelHandlers().handlers().transactions();
+            Optional<Transactions> manager = channel.handlers().handlers().transactions();
             connection = manager.isPresent()
                     ? ManagedConnection.open(manager.get(), context.pool())
                     : context.pool().getConnection();
@@ -269,7 +289,7 @@ public final class RowWorker implements QueueProcessor {
         if (HandlerErrorKind.of(error) == HandlerErrorKind.CONFLICT) {
             return backOff(task, BackoffReason.CONFLICT);
         }
-        diagnostics.onSqlError(task, error);
+        context.database().onSqlError(task, error);
         return backOff(task, BackoffReason.LOST);
     }
 

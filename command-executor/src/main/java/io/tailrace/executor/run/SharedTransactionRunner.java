@@ -12,6 +12,7 @@ import io.tailrace.executor.handler.ExternalHandler;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,7 +47,8 @@ final class SharedTransactionRunner {
 
     private final WorkerContext context;
     private final HandlerInvoker invoker;
-    private final OutcomeLog log;
+    private final ChannelHandlers handlers;
+    private final Duration timeout;
     private final boolean enabled;
 
     /** Halves after a rollback and grows by one after a commit. Guarded by this, as is the end of the cool-down. */
@@ -54,11 +56,12 @@ final class SharedTransactionRunner {
 
     private long coolDownEndNanos = System.nanoTime();
 
-    SharedTransactionRunner(WorkerContext context, HandlerInvoker invoker, OutcomeLog log) {
+    SharedTransactionRunner(WorkerContext context, HandlerInvoker invoker) {
         this.context = context;
         this.invoker = invoker;
-        this.log = log;
-        ChannelHandlers handlers = context.channelHandlers();
+        this.handlers = context.channel().handlers();
+        this.timeout = Collections.min(
+                List.of(HANDLER_TIMEOUT, context.channel().config().handlerTimeout()));
         this.enabled = handlers.isCommands()
                 && handlers.handlers().transactions().isEmpty()
                 && handlers.interceptors().stream().allMatch(CommandInterceptor::allowsSharedTransaction);
@@ -79,7 +82,7 @@ final class SharedTransactionRunner {
         try (Connection connection = context.pool().getConnection()) {
             SharedClaim claims = new SharedClaim(
                     connection,
-                    context.table(),
+                    context.channel().table(),
                     tasks.stream().map(task -> task.record().row()).toList());
             committed = runHandlers(connection, claims, tasks, ran) && claims.completeAndCommit();
         } catch (SQLException e) {
@@ -114,9 +117,8 @@ final class SharedTransactionRunner {
                 continue;
             }
             Claim claim = taken.get();
-            CommandHandler handler =
-                    context.channelHandlers().findHandler(claim).orElseThrow();
-            if (!invoker.call(handler, connection, claim, HANDLER_TIMEOUT).isSuccess()) {
+            CommandHandler handler = handlers.findHandler(claim).orElseThrow();
+            if (!invoker.call(handler, connection, claim, timeout).isSuccess()) {
                 return false;
             }
             ran.put(task, claim);
@@ -126,8 +128,8 @@ final class SharedTransactionRunner {
 
     private void onCommitted(RowTask task, Claim claim) {
         context.metrics().recordDueLag(claim.requireRow().lagMillis());
-        context.pauses().onSuccess(claim.name(), false);
-        log.completed(claim);
+        context.pauses().onSuccess(claim, false);
+        context.log().completed(claim);
         task.settle();
     }
 
@@ -137,7 +139,7 @@ final class SharedTransactionRunner {
             return false;
         }
         String name = record.name();
-        CommandHandler handler = context.channelHandlers().handlers().find(name).orElse(null);
+        CommandHandler handler = handlers.handlers().find(name).orElse(null);
         return handler != null
                 && handler.sharesTransaction()
                 && !(handler instanceof ExternalHandler)

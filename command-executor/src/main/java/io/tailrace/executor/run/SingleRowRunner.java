@@ -4,10 +4,8 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
-import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.RetryTime;
-import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.sql.Connection;
@@ -22,13 +20,7 @@ import org.jspecify.annotations.Nullable;
  * it follows the rules of {@link RowWorker}. The caller starts the transaction, and ends it unless the {@link CommitAction} does.
  * Thread-safe if each thread uses its own connection.
  */
-public final class SingleRowRunner {
-
-    private final RowTable table;
-    private final ChannelHandlers handlers;
-    private final HandlerInvoker invoker;
-    private final RunSettings settings;
-    private final CommitAction commitAction;
+public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAction commitAction) {
 
     /** Called after the handler succeeded and the row was stamped as completed. If it throws, both are rolled back. */
     @FunctionalInterface
@@ -36,19 +28,6 @@ public final class SingleRowRunner {
 
         /** Commits, or checks that a commit would succeed. */
         void accept(Connection connection) throws SQLException;
-    }
-
-    public SingleRowRunner(
-            RowTable table,
-            ChannelHandlers handlers,
-            HandlerInvoker invoker,
-            RunSettings settings,
-            CommitAction commitAction) {
-        this.table = table;
-        this.handlers = handlers;
-        this.invoker = invoker;
-        this.settings = settings;
-        this.commitAction = commitAction;
     }
 
     /**
@@ -89,7 +68,7 @@ public final class SingleRowRunner {
      * @throws SQLException if the claim fails
      */
     public RunResult run(Connection connection, ClaimRequest request) throws SQLException {
-        Claim claim = table.claim(connection, request);
+        Claim claim = channel.table().claim(connection, request);
         return new RunResult(claim, claim.verdict() == Claim.Verdict.RUN ? runHandler(connection, claim) : null);
     }
 
@@ -102,21 +81,27 @@ public final class SingleRowRunner {
                 : result.decision;
         if (decision != null) {
             RowStamper.write(
-                    connection, table, claim, decision, settings.config().haltsKey(claim.name()));
+                    connection,
+                    channel.table(),
+                    claim,
+                    decision,
+                    channel.config().haltsKey(claim.name()));
         }
     }
 
     private @Nullable RowDecision runHandler(Connection connection, Claim claim) throws SQLException {
-        Optional<CommandHandler> handler = handlers.findHandler(claim);
+        Optional<CommandHandler> handler = channel.handlers().findHandler(claim);
         if (handler.isEmpty()) {
-            return handlerMissing(claim);
+            return claim.request().event() == null
+                    ? policy(claim).handlerMissing(false, "no handler is registered for " + claim.name())
+                    : policy(claim).eventHandlerMissing();
         }
-        HandlerOutcome outcome = invoker.call(handler.get(), connection, claim);
+        HandlerOutcome outcome =
+                invoker.call(handler.get(), connection, claim, channel.config().handlerTimeout());
         try {
             return outcome.isSuccess()
                     ? complete(connection, claim, outcome)
-                    : FailurePolicy.afterRun(
-                            outcome, RowWorker.undoHandler(connection, table, outcome), decisionInputs(claim));
+                    : policy(claim).afterRun(outcome, RowWorker.undoHandler(connection, channel.table(), outcome));
         } finally {
             if (outcome.interruptedExternally()) {
                 // Restore the interrupt for the caller, who owns the thread.
@@ -125,25 +110,18 @@ public final class SingleRowRunner {
         }
     }
 
-    private RowDecision handlerMissing(Claim claim) {
-        ClaimedRow row = claim.requireRow();
-        return claim.request().event() == null
-                ? FailurePolicy.handlerMissing(row, false, "no handler is registered for " + row.name())
-                : FailurePolicy.eventHandlerMissing(decisionInputs(claim));
-    }
-
     private @Nullable RowDecision complete(Connection connection, Claim claim, HandlerOutcome outcome) {
         RowDecision failure;
         try {
-            if (table.complete(connection, claim)) {
+            if (channel.table().complete(connection, claim)) {
                 commitAction.accept(connection);
                 return null;
             }
-            failure = FailurePolicy.claimLost(decisionInputs(claim));
+            failure = policy(claim).claimLost(null);
         } catch (SQLException e) {
-            failure = FailurePolicy.afterCommitFailure(e, decisionInputs(claim));
+            failure = policy(claim).afterCommitFailure(e);
         }
-        RowWorker.undoHandler(connection, table, outcome);
+        RowWorker.undoHandler(connection, channel.table(), outcome);
         return failure;
     }
 
@@ -153,14 +131,15 @@ public final class SingleRowRunner {
             return retryTime;
         }
         Duration delay = Duration.between(
-                settings.clock().instant(),
+                channel.clock().instant(),
                 Instant.ofEpochMilli(retryTime.epochMillis().getAsLong()));
         // Round up to whole milliseconds, so that the row is never due early.
         return RetryTime.after(delay.isNegative() ? Duration.ZERO : delay.plusNanos(999_999));
     }
 
     /** Conflicts are not retried here, so they count as ordinary failures. */
-    private FailurePolicy.Inputs decisionInputs(Claim claim) {
-        return settings.decisionInputs(claim, HandlerErrorKind.MAX_CONFLICTS);
+    private FailurePolicy policy(Claim claim) {
+        return channel.policy(
+                claim, HandlerErrorKind.MAX_CONFLICTS, channel.config().handlerTimeout());
     }
 }

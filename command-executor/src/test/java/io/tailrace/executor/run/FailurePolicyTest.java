@@ -33,17 +33,17 @@ class FailurePolicyTest {
 
     @Test
     void failureBacksOffUntilAttemptsAreExhausted() {
-        assertThat(decide(Result.failure("no"), null, inputs(0, 0)))
+        assertThat(decide(Result.failure("no"), null, policy(0, 0)))
                 .isInstanceOfSatisfying(RowDecision.Wait.class, wait -> {
                     assertThat(wait.attemptsUsed()).isEqualTo(1);
                     assertThat(wait.retryTime()).isEqualTo(RetryTime.after(Duration.ofSeconds(10)));
                     assertThat(wait.outcome()).isEqualTo(Outcome.FAILED);
                 });
-        assertThat(decide(Result.failure("no"), null, inputs(3, 0)))
+        assertThat(decide(Result.failure("no"), null, policy(3, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.Wait.class,
                         wait -> assertThat(wait.retryTime()).isEqualTo(RetryTime.after(Duration.ofSeconds(80))));
-        assertThat(decide(Result.failure("no"), null, inputs(4, 0)))
+        assertThat(decide(Result.failure("no"), null, policy(4, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.MarkDead.class,
                         dead -> assertThat(dead.reason()).isEqualTo(Reason.RETRIES_EXHAUSTED));
@@ -51,50 +51,49 @@ class FailurePolicyTest {
 
     @Test
     void provisionalFailureNeverMarksRowDead() {
-        assertThat(FailurePolicy.provisionalFailure(inputs(0, 0)).retryTime())
-                .isEqualTo(RetryTime.after(Duration.ofSeconds(10)));
-        RowDecision.Wait last = FailurePolicy.provisionalFailure(inputs(4, 0));
+        assertThat(policy(0, 0).provisionalFailure().retryTime()).isEqualTo(RetryTime.after(Duration.ofSeconds(10)));
+        RowDecision.Wait last = policy(4, 0).provisionalFailure();
         assertThat(last.attemptsUsed()).isEqualTo(1);
         assertThat(last.retryTime()).isEqualTo(RetryTime.after(Duration.ZERO));
     }
 
     @Test
     void rowMaxAttemptsOverridesPolicy() {
-        FailurePolicy.Inputs inputs = new FailurePolicy.Inputs(
+        FailurePolicy policy = new FailurePolicy(
                 row(1, OptionalInt.of(2)), RetryPolicy.COMMANDS, Duration.ofSeconds(60), SecretMask.NONE, 0, NOW, 0.5);
-        assertThat(decide(Result.failure("no"), null, inputs)).isInstanceOf(RowDecision.MarkDead.class);
+        assertThat(decide(Result.failure("no"), null, policy)).isInstanceOf(RowDecision.MarkDead.class);
     }
 
     @Test
     void masksSecretsInHandlerErrors() {
         SecretMask mask = SecretPaths.of(List.of("card"))
                 .mask(Bytes.utf8("{\"card\":\"4711\"}"), "application/json", Headers.empty());
-        FailurePolicy.Inputs inputs = new FailurePolicy.Inputs(
+        FailurePolicy policy = new FailurePolicy(
                 row(0, OptionalInt.of(5)), RetryPolicy.COMMANDS, Duration.ofSeconds(60), mask, 0, NOW, 0.5);
         SQLException duplicate = new SQLException("Key (card)=(4711) already exists", "23505");
 
         assertThat(List.of(
-                        decide(Result.failure("no card 4711"), null, inputs),
-                        decide(Result.rejected("no card 4711"), null, inputs),
-                        decide(Result.unavailable("bank of 4711", Duration.ofSeconds(1)), null, inputs),
-                        decide(null, new IllegalStateException("4711", duplicate), inputs),
-                        decide(null, new PayloadUnreadable("4711"), inputs),
-                        FailurePolicy.afterCommitFailure(duplicate, inputs)))
+                        decide(Result.failure("no card 4711"), null, policy),
+                        decide(Result.rejected("no card 4711"), null, policy),
+                        decide(Result.unavailable("bank of 4711", Duration.ofSeconds(1)), null, policy),
+                        decide(null, new IllegalStateException("4711", duplicate), policy),
+                        decide(null, new PayloadUnreadable("4711"), policy),
+                        policy.afterCommitFailure(duplicate)))
                 .allSatisfy(decision ->
                         assertThat(decision.toString()).doesNotContain("4711").contains(SecretMask.REDACTED));
     }
 
     @Test
     void permanentFailureIsNotRetried() {
-        assertThat(decide(Result.rejected("no"), null, inputs(0, 0)))
+        assertThat(decide(Result.rejected("no"), null, policy(0, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.MarkDead.class,
                         dead -> assertThat(dead.reason()).isEqualTo(Reason.REJECTED));
-        assertThat(decide(null, new CommandRejected("no"), inputs(0, 0)))
+        assertThat(decide(null, new CommandRejected("no"), policy(0, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.MarkDead.class,
                         dead -> assertThat(dead.reason()).isEqualTo(Reason.REJECTED));
-        assertThat(decide(null, new PayloadUnreadable("no"), inputs(0, 0)))
+        assertThat(decide(null, new PayloadUnreadable("no"), policy(0, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.MarkDead.class,
                         dead -> assertThat(dead.reason()).isEqualTo(Reason.PAYLOAD_UNREADABLE));
@@ -102,15 +101,15 @@ class FailurePolicyTest {
 
     @Test
     void missingHandlerPausesOnlyValidNamesWithWaitPolicy() {
-        assertThat(FailurePolicy.handlerMissing(named("send-invoice"), true, "nobody"))
+        assertThat(policyFor(named("send-invoice")).handlerMissing(true, "nobody"))
                 .isInstanceOfSatisfying(
                         RowDecision.Pause.class,
                         pause -> assertThat(pause.name()).isEqualTo("send-invoice"));
-        assertThat(FailurePolicy.handlerMissing(named("send-invoice"), false, "nobody"))
+        assertThat(policyFor(named("send-invoice")).handlerMissing(false, "nobody"))
                 .isInstanceOfSatisfying(
                         RowDecision.MarkDead.class,
                         dead -> assertThat(dead.reason()).isEqualTo(Reason.HANDLER_MISSING));
-        assertThat(FailurePolicy.handlerMissing(named("no name"), true, "nobody"))
+        assertThat(policyFor(named("no name")).handlerMissing(true, "nobody"))
                 .isInstanceOfSatisfying(
                         RowDecision.MarkDead.class,
                         dead -> assertThat(dead.reason()).isEqualTo(Reason.NAME_INVALID));
@@ -120,18 +119,18 @@ class FailurePolicyTest {
     void resourceErrorMayBeOutageAtMostThreeTimes() {
         SQLException full = new SQLException("no space left on device", "53100");
         RuntimeException locks = new RuntimeException(new SQLException("out of shared memory", "53200"));
-        assertThat(FailurePolicy.mayBeOutage(full, inputs(0, 2))).isTrue();
-        assertThat(FailurePolicy.mayBeOutage(locks, inputs(0, 0))).isTrue();
-        assertThat(FailurePolicy.mayBeOutage(full, inputs(0, 3))).isFalse();
-        assertThat(FailurePolicy.mayBeOutage(new SQLException("temp_file_limit", "53400"), inputs(0, 0)))
+        assertThat(policy(0, 2).mayBeOutage(full)).isTrue();
+        assertThat(policy(0, 0).mayBeOutage(locks)).isTrue();
+        assertThat(policy(0, 3).mayBeOutage(full)).isFalse();
+        assertThat(policy(0, 0).mayBeOutage(new SQLException("temp_file_limit", "53400")))
                 .isFalse();
-        assertThat(FailurePolicy.mayBeOutage(null, inputs(0, 0))).isFalse();
+        assertThat(policy(0, 0).mayBeOutage(null)).isFalse();
         // If the database check finds no outage, the error uses an attempt.
-        assertThat(decide(null, full, inputs(0, 0)))
+        assertThat(decide(null, full, policy(0, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.Wait.class,
                         wait -> assertThat(wait.attemptsUsed()).isEqualTo(1));
-        assertThat(FailurePolicy.afterCommitFailure(full, inputs(0, 0)))
+        assertThat(policy(0, 0).afterCommitFailure(full))
                 .isInstanceOfSatisfying(
                         RowDecision.Wait.class,
                         wait -> assertThat(wait.attemptsUsed()).isEqualTo(1));
@@ -141,59 +140,58 @@ class FailurePolicyTest {
     void retriesConflictThreeTimes() {
         RuntimeException deadlock = new RuntimeException(new SQLException("deadlock", "40P01"));
         for (int before = 0; before < 3; before++) {
-            assertThat(decide(null, deadlock, inputs(0, before)))
+            assertThat(decide(null, deadlock, policy(0, before)))
                     .isEqualTo(new RowDecision.ClaimAgain(BackoffReason.CONFLICT));
         }
-        assertThat(decide(null, deadlock, inputs(0, 3))).isInstanceOf(RowDecision.Wait.class);
-        assertThat(FailurePolicy.afterCommitFailure(new SQLException("late", "40001"), inputs(0, 2)))
+        assertThat(decide(null, deadlock, policy(0, 3))).isInstanceOf(RowDecision.Wait.class);
+        assertThat(policy(0, 2).afterCommitFailure(new SQLException("late", "40001")))
                 .isEqualTo(new RowDecision.ClaimAgain(BackoffReason.CONFLICT));
-        assertThat(FailurePolicy.afterCommitFailure(new SQLException("late", "40001"), inputs(0, 3)))
+        assertThat(policy(0, 3).afterCommitFailure(new SQLException("late", "40001")))
                 .isInstanceOf(RowDecision.Wait.class);
     }
 
     @Test
     void onlyLossOfClaimConnectionUsesNoAttempt() {
         SQLException elsewhere = new SQLException("another database is down", "08006");
-        assertThat(decide(null, elsewhere, inputs(0, 0))).isInstanceOf(RowDecision.Wait.class);
-        HandlerOutcome outcome = new HandlerOutcome(null, elsewhere, AbortReason.NONE, false);
-        assertThat(FailurePolicy.afterRun(outcome, CONNECTION_CLOSED, inputs(0, 0)))
+        assertThat(decide(null, elsewhere, policy(0, 0))).isInstanceOf(RowDecision.Wait.class);
+        HandlerOutcome outcome = new HandlerOutcome(null, elsewhere, AbortReason.NONE, false, false);
+        assertThat(policy(0, 0).afterRun(outcome, CONNECTION_CLOSED))
                 .isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
-        HandlerOutcome swallowed = new HandlerOutcome(Result.failure("could not"), null, AbortReason.NONE, false);
-        assertThat(FailurePolicy.afterRun(swallowed, CONNECTION_CLOSED, inputs(0, 0)))
+        HandlerOutcome swallowed =
+                new HandlerOutcome(Result.failure("could not"), null, AbortReason.NONE, false, false);
+        assertThat(policy(0, 0).afterRun(swallowed, CONNECTION_CLOSED))
                 .isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
-        assertThat(FailurePolicy.afterCommitFailure(CONNECTION_CLOSED, inputs(0, 0)))
+        assertThat(policy(0, 0).afterCommitFailure(CONNECTION_CLOSED))
                 .isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
     }
 
     @Test
     void timeoutUsesAttemptEvenIfConnectionIsLost() {
-        HandlerOutcome idle =
-                new HandlerOutcome(null, new SQLException("idle in transaction", "25P03"), AbortReason.NONE, false);
-        assertThat(FailurePolicy.afterRun(idle, CONNECTION_CLOSED, inputs(0, 0)))
-                .isInstanceOf(RowDecision.Wait.class);
-        HandlerOutcome interrupted = new HandlerOutcome(null, new InterruptedException(), AbortReason.TIMEOUT, false);
-        assertThat(FailurePolicy.afterRun(interrupted, null, inputs(0, 0)))
-                .isInstanceOfSatisfying(RowDecision.Wait.class, wait -> {
-                    assertThat(wait.attemptsUsed()).isEqualTo(1);
-                    assertThat(wait.errorDetails())
-                            .satisfies(errorDetails ->
-                                    assertThat(errorDetails.errorClass()).isEqualTo("Timeout"));
-                });
-        assertThat(FailurePolicy.afterCommitFailure(new SQLException("", "25P04"), inputs(0, 0)))
+        HandlerOutcome idle = new HandlerOutcome(
+                null, new SQLException("idle in transaction", "25P03"), AbortReason.NONE, false, false);
+        assertThat(policy(0, 0).afterRun(idle, CONNECTION_CLOSED)).isInstanceOf(RowDecision.Wait.class);
+        HandlerOutcome interrupted =
+                new HandlerOutcome(null, new InterruptedException(), AbortReason.TIMEOUT, false, false);
+        assertThat(policy(0, 0).afterRun(interrupted, null)).isInstanceOfSatisfying(RowDecision.Wait.class, wait -> {
+            assertThat(wait.attemptsUsed()).isEqualTo(1);
+            assertThat(wait.errorDetails())
+                    .satisfies(errorDetails ->
+                            assertThat(errorDetails.errorClass()).isEqualTo("Timeout"));
+        });
+        assertThat(policy(0, 0).afterCommitFailure(new SQLException("", "25P04")))
                 .isInstanceOf(RowDecision.Wait.class);
     }
 
     @Test
     void shutdownUsesNoAttempt() {
         HandlerOutcome cancelled =
-                new HandlerOutcome(null, new SQLException("cancelled", "57014"), AbortReason.STOP, false);
-        assertThat(FailurePolicy.afterRun(cancelled, null, inputs(4, 0)))
-                .isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
+                new HandlerOutcome(null, new SQLException("cancelled", "57014"), AbortReason.STOP, false, false);
+        assertThat(policy(4, 0).afterRun(cancelled, null)).isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
     }
 
     @Test
     void commitErrorUsesAttempt() {
-        assertThat(FailurePolicy.afterCommitFailure(new SQLException("deferred constraint", "23503"), inputs(0, 0)))
+        assertThat(policy(0, 0).afterCommitFailure(new SQLException("deferred constraint", "23503")))
                 .isInstanceOfSatisfying(
                         RowDecision.Wait.class,
                         wait -> assertThat(wait.attemptsUsed()).isEqualTo(1));
@@ -201,28 +199,27 @@ class FailurePolicyTest {
 
     @Test
     void snoozeAndUnavailableUseNoAttemptWithinLimits() {
-        assertThat(decide(Result.snooze(NOW.plusSeconds(5)), null, inputs(4, 0)))
+        assertThat(decide(Result.snooze(NOW.plusSeconds(5)), null, policy(4, 0)))
                 .isEqualTo(new RowDecision.Wait(
                         0, RetryTime.at(NOW.plusSeconds(5).toEpochMilli()), null, Outcome.SNOOZED));
-        assertThat(decide(Result.snooze(Instant.MIN), null, inputs(4, 0)))
+        assertThat(decide(Result.snooze(Instant.MIN), null, policy(4, 0)))
                 .isEqualTo(new RowDecision.Wait(0, RetryTime.at(NOW.toEpochMilli()), null, Outcome.SNOOZED));
-        assertThat(decide(Result.snooze(Instant.MAX), null, inputs(0, 0)))
+        assertThat(decide(Result.snooze(Instant.MAX), null, policy(0, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.Wait.class,
                         wait -> assertThat(wait.attemptsUsed()).isEqualTo(1));
-        assertThat(decide(Result.unavailable("mail", Duration.ofMinutes(1)), null, inputs(4, 0)))
+        assertThat(decide(Result.unavailable("mail", Duration.ofMinutes(1)), null, policy(4, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.Wait.class,
                         wait -> assertThat(wait.attemptsUsed()).isZero());
     }
 
-    private static RowDecision decide(
-            @Nullable Result result, @Nullable Throwable thrown, FailurePolicy.Inputs inputs) {
-        return FailurePolicy.afterRun(new HandlerOutcome(result, thrown, AbortReason.NONE, false), null, inputs);
+    private static RowDecision decide(@Nullable Result result, @Nullable Throwable thrown, FailurePolicy policy) {
+        return policy.afterRun(new HandlerOutcome(result, thrown, AbortReason.NONE, false, false), null);
     }
 
-    private static FailurePolicy.Inputs inputs(int attempts, int conflicts) {
-        return new FailurePolicy.Inputs(
+    private static FailurePolicy policy(int attempts, int conflicts) {
+        return new FailurePolicy(
                 row(attempts, OptionalInt.empty()),
                 RetryPolicy.COMMANDS,
                 Duration.ofSeconds(60),
@@ -250,5 +247,9 @@ class FailurePolicyTest {
                 Origin.NONE,
                 new ClaimedRow.Progress("PENDING", 0, attempts, maxAttempts, null, null, null, null, null, null),
                 0);
+    }
+
+    private static FailurePolicy policyFor(ClaimedRow row) {
+        return new FailurePolicy(row, RetryPolicy.COMMANDS, Duration.ofSeconds(60), SecretMask.NONE, 0, NOW, 0.5);
     }
 }

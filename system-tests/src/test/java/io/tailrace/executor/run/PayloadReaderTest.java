@@ -229,13 +229,19 @@ class PayloadReaderTest {
                 .isEqualTo(new Shipment("c", false));
         assertThat(read(upcasting, "ship", "{\"name\":\"c\"}", toTwo, Shipment.class))
                 .isEqualTo(new Shipment("c", false));
-        assertThat(new PayloadReader(upcasting.upcasters(), codec)
+        assertThat(new ChannelHandlers(
+                                "commands",
+                                upcasting.toBuilder().payloadCodec(codec).build())
                         .version(row("ship", "{}"), OptionalInt.empty(), toThree))
                 .isEqualTo(3);
-        assertThat(new PayloadReader(upcasting.upcasters(), codec)
+        assertThat(new ChannelHandlers(
+                                "commands",
+                                upcasting.toBuilder().payloadCodec(codec).build())
                         .version(row("ship", "{}"), OptionalInt.empty(), toTwo))
                 .isEqualTo(2);
-        assertThat(new PayloadReader(upcasting.upcasters(), codec)
+        assertThat(new ChannelHandlers(
+                                "commands",
+                                upcasting.toBuilder().payloadCodec(codec).build())
                         .version(row("other.v7", "{}"), OptionalInt.empty(), toThree))
                 .isEqualTo(7);
     }
@@ -276,8 +282,7 @@ class PayloadReaderTest {
         Handlers copy =
                 handlers.toBuilder().payloadCodec(codec).build().toBuilder().build();
         assertThat(new ChannelHandlers("billing", copy).codec()).isSameAs(codec);
-        return new PayloadReader(copy.upcasters(), new ChannelHandlers("commands", copy).codec())
-                .read(row(name, payload), OptionalInt.empty(), handler, type);
+        return new ChannelHandlers("commands", copy).read(row(name, payload), OptionalInt.empty(), handler, type);
     }
 
     private static ClaimedRow row(String name, String payload) {

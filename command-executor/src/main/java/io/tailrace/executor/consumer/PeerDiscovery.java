@@ -1,15 +1,12 @@
-package io.tailrace.executor;
+package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.executor.consumer.DueRecord;
-import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
-import io.tailrace.executor.run.PeerExecutors;
 import java.lang.annotation.Target;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +26,7 @@ import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * executor appends a digest of its handlers to its {@code client.id}. The group description then maps each digest to
  * partitions. Executors with a configured {@code client.id} are not discovered. Thread-safe.
  */
-final class PeerDiscovery implements PeerExecutors, AutoCloseable {
+public final class PeerDiscovery implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerDiscovery.class);
 
@@ -46,7 +44,7 @@ final class PeerDiscovery implements PeerExecutors, AutoCloseable {
     private static final Pattern DIGEST_PATTERN = Pattern.compile(DIGEST_PREFIX + "([0-9a-f]{8})$");
 
     /** Keeps the metric current while no command is forwarded. */
-    private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(1);
+    private static final int REFRESH_SECONDS = 60;
 
     /** How long a description of the group, or the failure to get one, is used. */
     private static final Duration CACHE_TTL = Duration.ofSeconds(1);
@@ -55,7 +53,7 @@ final class PeerDiscovery implements PeerExecutors, AutoCloseable {
 
     private final TailraceConfig config;
     private final String ownDigest;
-    private final ScheduledThreadPoolExecutor timer;
+    private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-handler-sets", 1);
     private volatile int handlerSetCount = 1;
 
     /** Guarded by this, as is its expiry. */
@@ -63,27 +61,31 @@ final class PeerDiscovery implements PeerExecutors, AutoCloseable {
 
     private long expiresNanos = System.nanoTime();
 
-    PeerDiscovery(TailraceConfig config, Handlers handlers, ExecutorMetrics metrics) {
+    public PeerDiscovery(TailraceConfig config, Handlers handlers, ExecutorMetrics metrics) {
         this.config = config;
         this.ownDigest = handlers.digest();
-        this.timer = Daemons.timer("tailrace-executor-handler-sets", 1);
+
         metrics.registerHandlerSets(() -> handlerSetCount);
     }
 
     /** Advertises this executor's handlers. */
-    String clientIdSuffix() {
+    public String clientIdSuffix() {
         return DIGEST_PREFIX + ownDigest;
     }
 
-    void start() {
-        timer.scheduleWithFixedDelay(
-                this::refreshIfExpired,
-                REFRESH_INTERVAL.toMillis(),
-                REFRESH_INTERVAL.toMillis(),
-                TimeUnit.MILLISECONDS);
+    public void start() {
+        timer.scheduleWithFixedDelay(this::refreshIfExpired, REFRESH_SECONDS, REFRESH_SECONDS, TimeUnit.SECONDS);
     }
 
-    @Override
+    /**
+     * The next executor to try.
+     *
+     * @param partition one that it reads; null while none is known, as in a rebalance
+     * @param forwardedBy value of the header {@code tailrace-forwarded-by}
+     */
+    public record Target(@Nullable TopicPartition partition, String forwardedBy) {}
+
+    /** Where to forward a record; empty when every running set of handlers has seen it. */
     public Optional<Target> nextTarget(DueRecord record) {
         Set<String> tried = new TreeSet<>(Set.of(ownDigest));
         record.headers().text(HeaderName.FORWARDED_BY).ifPresent(text -> tried.addAll(List.of(text.split(",", -1))));
@@ -119,7 +121,7 @@ final class PeerDiscovery implements PeerExecutors, AutoCloseable {
     }
 
     /** Partitions by digest. During a rebalance the members are listed without partitions. */
-    Map<String, List<TopicPartition>> describe(Admin admin) {
+    public Map<String, List<TopicPartition>> describe(Admin admin) {
         Map<String, List<TopicPartition>> sets = new TreeMap<>();
         DescribeConsumerGroupsOptions options = new DescribeConsumerGroupsOptions().timeoutMs(TIMEOUT_MILLIS);
         for (ConsumerGroupDescription group : AdminCalls.await(

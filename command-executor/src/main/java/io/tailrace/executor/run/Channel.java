@@ -1,0 +1,70 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.contract.redact.SecretMask;
+import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.CommandTable;
+import io.tailrace.executor.claim.CustomHeaders;
+import io.tailrace.executor.claim.InboxTable;
+import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.consumer.RowTask;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.function.DoubleSupplier;
+
+/**
+ * What it takes to run a row of commands, or of one subscription, on a given connection.
+ *
+ * @param clock used for snoozes
+ * @param jitter uniform in [0, 1)
+ */
+public record Channel(
+        RowTable table,
+        ChannelHandlers handlers,
+        ExecutorConfig config,
+        SourceConfig source,
+        OutboxMode outboxMode,
+        Secrets secrets,
+        Clock clock,
+        DoubleSupplier jitter) {
+
+    /** Time for the claim and the stamp. It also lets the executor detect a handler timeout before the server does. */
+    private static final Duration TRANSACTION_MARGIN = Duration.ofSeconds(5);
+
+    public static Channel of(TailraceConfig config, ChannelHandlers handlers, Clock clock, DoubleSupplier jitter) {
+        SourceConfig source = config.source();
+        Duration limit = transactionLimit(config.executor());
+        RowTable table = handlers.isCommands()
+                ? new CommandTable(source.tables(), limit)
+                : new InboxTable(handlers.channel(), source.tables(), limit);
+        Secrets secrets = config.redact().secrets();
+        return new Channel(
+                table, handlers, config.executor(), source, config.outbox().mode(), secrets, clock, jitter);
+    }
+
+    /** The maximum duration of a transaction, which the server also enforces. */
+    public static Duration transactionLimit(ExecutorConfig config) {
+        return config.handlerTimeout().plus(TRANSACTION_MARGIN);
+    }
+
+    FailurePolicy policy(Claim claim, RowTask task) {
+        return policy(claim, ClaimState.of(task).conflicts, config.handlerTimeout());
+    }
+
+    FailurePolicy policy(Claim claim, int conflicts, Duration timeout) {
+        ClaimedRow row = claim.requireRow();
+        SecretPaths paths = handlers.isCommands() ? secrets.ofCommand(row.name()) : secrets.ofEvent(row.name());
+        SecretMask mask = paths.isEmpty()
+                ? SecretMask.NONE
+                : paths.mask(row.payload(), row.contentType(), Headers.of(CustomHeaders.parse(row.headersJson())));
+        return new FailurePolicy(
+                row, config.policyOf(row.name()), timeout, mask, conflicts, clock.instant(), jitter.getAsDouble());
+    }
+}
