@@ -14,13 +14,13 @@ import io.tailrace.executor.reply.DeadLetterAckRecorder;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
-import io.tailrace.executor.run.CommandScrubber;
 import io.tailrace.executor.run.DatabaseMonitor;
 import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.OutcomeLog;
 import io.tailrace.executor.run.RawPayloadLoader;
 import io.tailrace.executor.run.RowWorker;
 import io.tailrace.executor.run.WorkerContext;
+import io.tailrace.executor.scrub.RowScrubber;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Deque;
@@ -73,7 +73,7 @@ final class ChannelWorkers implements AutoCloseable {
         PauseManager pauses = closeOnStop(new PauseManager(config, name, pool, handlers::hasHandler, metrics));
         RawPayloadLoader payloads =
                 new RawPayloadLoader(config.kafka(), config.topicNames().rawEvents());
-        CommandScrubber scrubber = new CommandScrubber(config, handlers, metrics);
+        RowScrubber scrubber = new RowScrubber(config, metrics);
         OutcomeLog log = new OutcomeLog(handlers, metrics);
         WorkerContext shared =
                 new WorkerContext(channel, pool, peers, payloads, scrubber, database, pauses, replies, log, metrics);

@@ -4,13 +4,14 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.postgres.Sql;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /**
  * Erases secret values from the payload and headers of finished rows. If the values cannot be removed individually, the
@@ -18,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * captured, because the publication carries only inserts.
  */
 public final class ScrubTable {
-
-    private static final String DEFAULT_CONTENT_TYPE = "application/json";
 
     /** Skips an id that several rows share, because one of those events may still be needed. */
     private static final String READ = """
@@ -77,6 +76,13 @@ public final class ScrubTable {
         Sql.run(connection, SET_LOCK_TIMEOUT);
     }
 
+    /** Returns the SQLSTATE and the violated constraint as log fields, without the message, in which a trigger may quote secrets. */
+    public static String describe(SQLException error) {
+        ServerErrorMessage server = error instanceof PSQLException psql ? psql.getServerErrorMessage() : null;
+        String constraint = server == null ? null : server.getConstraint();
+        return "sqlState=" + error.getSQLState() + (constraint == null ? "" : " constraint=" + constraint);
+    }
+
     /**
      * Identifies a row to scrub. The id alone is not enough, because a WAL message may reuse the id of an unrelated
      * row.
@@ -106,7 +112,10 @@ public final class ScrubTable {
         Optional<Columns> scrubbed =
                 found.map(columns -> columns.without(paths)).filter(columns -> !columns.equals(found.get()));
         if (scrubbed.isPresent()) {
-            write(connection, id, scrubbed.get());
+            Columns columns = scrubbed.get();
+            Bytes binary = columns.binary();
+            Sql.run(connection, write, columns.json(), binary == null ? null : binary.array(), columns.headers(), id);
+            Sql.run(connection, CHECK_CONSTRAINTS);
         }
         return scrubbed.isPresent();
     }
@@ -127,12 +136,6 @@ public final class ScrubTable {
         return Sql.first(connection, read, columns, id, Sql.text(name), Sql.text(key));
     }
 
-    private void write(Connection connection, UUID id, Columns columns) throws SQLException {
-        Bytes binary = columns.binary();
-        Sql.run(connection, write, columns.json(), binary == null ? null : binary.array(), columns.headers(), id);
-        Sql.run(connection, CHECK_CONSTRAINTS);
-    }
-
     private static @Nullable Bytes bytes(byte @Nullable [] array) {
         return array == null ? null : Bytes.of(array);
     }
@@ -145,19 +148,17 @@ public final class ScrubTable {
             @Nullable String headers) {
 
         Columns without(SecretPaths paths) {
-            String type = Objects.requireNonNullElse(contentType, DEFAULT_CONTENT_TYPE);
+            Bytes text = redact(paths, json == null ? null : Bytes.utf8(json), "application/json");
             return new Columns(
-                    json == null
-                            ? null
-                            : paths.redact(Bytes.of(json.getBytes(StandardCharsets.UTF_8)), type)
-                                    .map(Bytes::utf8)
-                                    .orElse(null),
-                    binary == null
-                            ? null
-                            : paths.redact(binary, Objects.requireNonNullElse(contentType, "application/octet-stream"))
-                                    .orElse(null),
+                    text == null ? null : text.utf8(),
+                    redact(paths, binary, "application/octet-stream"),
                     contentType,
                     headers == null ? null : paths.redactHeaders(headers).orElse(null));
+        }
+
+        private @Nullable Bytes redact(SecretPaths paths, @Nullable Bytes payload, String defaultType) {
+            String type = Objects.requireNonNullElse(contentType, defaultType);
+            return payload == null ? null : paths.redact(payload, type).orElse(null);
         }
     }
 }

@@ -54,6 +54,11 @@ record FailurePolicy(
 
     private static final String HANDLER_MISSING_CLASS = "HandlerMissing";
 
+    /** Error class of a handler that lacks a database privilege. */
+    static final String MISSING_PRIVILEGE_CLASS = "MissingPrivilege";
+
+    private static final RetryTime MISSING_PRIVILEGE_RETRY = RetryTime.after(Duration.ofSeconds(10));
+
     /**
      * Decides after an unsuccessful run.
      *
@@ -203,9 +208,14 @@ record FailurePolicy(
         if (thrown instanceof CommandRejected) {
             return new RowDecision.MarkDead(1, Reason.REJECTED, errorDetails);
         }
-        return HandlerErrorKind.missingGrant(thrown)
-                .map(refusal -> MissingGrants.waitFor(refusal, mask))
-                .orElseGet(() -> retryOrGiveUp(errorDetails));
+        return HandlerErrorKind.missingGrant(thrown).map(this::awaitGrant).orElseGet(() -> retryOrGiveUp(errorDetails));
+    }
+
+    private RowDecision awaitGrant(SQLException refusal) {
+        String message =
+                mask.apply(String.valueOf(refusal.getMessage())) + "; GRANT that privilege to the handler's role";
+        ErrorDetails errorDetails = ErrorDetails.of(MISSING_PRIVILEGE_CLASS, message);
+        return new RowDecision.Wait(0, MISSING_PRIVILEGE_RETRY, errorDetails, Outcome.UNAVAILABLE);
     }
 
     private RowDecision afterReturnedFailure(Result.Failure failure) {

@@ -10,6 +10,9 @@ import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,10 +21,18 @@ public final class OutcomeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutcomeLog.class);
 
+    /** A refusal that does not recur within this time is over: its row was cancelled, or has moved to another executor. */
+    private static final Duration REFUSAL_EXPIRY = Duration.ofMinutes(1);
+
     private final ChannelHandlers handlers;
     private final ExecutorMetrics metrics;
-    private final MissingGrants grants = new MissingGrants();
+
     private final UnavailabilityTracker unavailableRows;
+
+    /** For each name, the last run that lacked a database privilege. */
+    private final Map<String, Refusal> refusals = new ConcurrentHashMap<>();
+
+    private record Refusal(UUID row, String detail, long atNanos) {}
 
     public OutcomeLog(ChannelHandlers handlers, ExecutorMetrics metrics) {
         this.handlers = handlers;
@@ -29,13 +40,23 @@ public final class OutcomeLog {
         this.unavailableRows = new UnavailabilityTracker(metrics, System::nanoTime);
     }
 
+    /** Ready unless a handler lacks a database privilege. */
     public Health health() {
-        return grants.health();
+        expireRefusals();
+        return refusals.values().stream()
+                .findFirst()
+                .map(refusal -> new Health(Health.State.WAITING, refusal.detail()))
+                .orElseGet(Health::ready);
     }
 
     void completed(Claim claim) {
         unavailableRows.clear(claim.id());
-        grants.onCompleted(claim.id(), claim.name());
+        Refusal last = refusals.get(claim.name());
+        if (last != null && last.row().equals(claim.id()) && refusals.remove(claim.name(), last)) {
+            LOG.info(
+                    "A handler that lacked a database privilege has succeeded; its rows run again: name={}",
+                    SafeText.of(claim.name()));
+        }
         count(claim.name(), Outcome.COMPLETED);
     }
 
@@ -49,7 +70,9 @@ public final class OutcomeLog {
 
     void stamped(ClaimedRow row, Stamp stamp, RowDecision decision, boolean stopsKey) {
         ErrorDetails errorDetails = decision.errorDetails();
-        grants.onWaiting(stamp.id(), row.name(), errorDetails);
+        if (errorDetails != null && errorDetails.errorClass().equals(FailurePolicy.MISSING_PRIVILEGE_CLASS)) {
+            privilegeRefused(stamp.id(), row.name(), errorDetails.message());
+        }
         count(row.name(), decision.outcome());
         if (decision.outcome() == Outcome.UNAVAILABLE && errorDetails != null) {
             unavailableRows.record(
@@ -84,6 +107,21 @@ public final class OutcomeLog {
 
     void count(String name, Outcome outcome) {
         metrics.recordOutcome(label(name), outcome);
+    }
+
+    private void privilegeRefused(UUID row, String name, String message) {
+        expireRefusals();
+        String detail = "the handler of " + SafeText.of(name) + " lacks a privilege: " + SafeText.singleLine(message);
+        if (refusals.put(name, new Refusal(row, detail, System.nanoTime())) == null) {
+            LOG.warn(
+                    "Rows wait, without using an attempt, until a database privilege is granted; {}: rowId={}",
+                    detail,
+                    row);
+        }
+    }
+
+    private void expireRefusals() {
+        refusals.values().removeIf(refusal -> System.nanoTime() - refusal.atNanos() > REFUSAL_EXPIRY.toNanos());
     }
 
     private String label(String name) {

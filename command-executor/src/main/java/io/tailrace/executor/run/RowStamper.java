@@ -18,6 +18,7 @@ import io.tailrace.executor.reply.ExecutorReply;
 import io.tailrace.executor.reply.ReplyFactory;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.run.RowResult.Commit;
+import io.tailrace.executor.scrub.RowScrubber;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,7 +48,7 @@ final class RowStamper {
     private final RowTable table;
     private final ReplySender replies;
     private final ExecutorConfig config;
-    private final CommandScrubber scrubber;
+    private final RowScrubber scrubber;
     private final ExecutorMetrics metrics;
     private final OutcomeLog log;
 
@@ -63,9 +64,10 @@ final class RowStamper {
     /** Commits the completion with the handler's writes. Empty if the claim is lost; the caller must then roll back. */
     Optional<RowResult> complete(Connection connection, RowTask task, Claim claim, boolean async) throws SQLException {
         // A transaction manager must see the commit, so COMMIT cannot be sent with the stamp.
-        boolean committed = scrubber.needsScrub(claim.name()) || ManagedConnection.isManaged(connection)
-                ? table.releaseSavepoint(connection) && completeAndScrub(connection, claim)
-                : table.completeAndCommit(connection, claim, async);
+        boolean committed =
+                scrubber.needsScrub(claim.request(), claim.name()) || ManagedConnection.isManaged(connection)
+                        ? table.releaseSavepoint(connection) && completeAndScrub(connection, claim)
+                        : table.completeAndCommit(connection, claim, async);
         if (!committed) {
             return Optional.empty();
         }
@@ -85,7 +87,7 @@ final class RowStamper {
         if (!table.complete(connection, claim)) {
             return false;
         }
-        scrubber.scrub(connection, claim.id(), claim.name());
+        scrubber.scrub(connection, claim);
         connection.commit();
         return true;
     }
@@ -179,7 +181,7 @@ final class RowStamper {
 
     private RowResult alreadyDone(Connection connection, RowTask task, Claim claim) throws SQLException {
         // A row that was cancelled before its run still has its secrets.
-        boolean scrubbed = scrubber.scrub(connection, claim.id(), claim.name());
+        boolean scrubbed = scrubber.scrub(connection, claim);
         // Committing the row lock flushes another worker's asynchronous completion.
         if (scrubbed || table.allowsAsyncCommit()) {
             connection.commit();

@@ -48,10 +48,7 @@ public final class RowWorker implements QueueProcessor {
         this.channel = context.channel();
         this.invoker = new HandlerInvoker(channel, watchdog, context.metrics()::recordDuration);
         this.suspects = new CrashSuspects(context.pool(), channel.table(), channel.config());
-        this.claimer = new RowClaimer(
-                context,
-                suspects,
-                new ClaimDiagnostics(channel.table(), channel.config().handlerTimeout()));
+        this.claimer = new RowClaimer(context, suspects);
         this.stamper = new RowStamper(context);
         this.shared = new SharedTransactionRunner(context, invoker);
     }

@@ -144,7 +144,7 @@ final class SharedTransactionRunner {
                 && handler.sharesTransaction()
                 && !(handler instanceof ExternalHandler)
                 && context.pauses().isKnownToRun(name)
-                && !context.scrubber().needsScrub(name);
+                && !context.scrubber().needsScrub(record.row(), name);
     }
 
     private synchronized int limit() {

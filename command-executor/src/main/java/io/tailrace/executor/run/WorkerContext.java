@@ -5,6 +5,7 @@ import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.pause.PauseManager;
 import io.tailrace.executor.reply.ReplySender;
+import io.tailrace.executor.scrub.RowScrubber;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,7 @@ public record WorkerContext(
         HikariDataSource pool,
         @Nullable PeerDiscovery peers,
         RawPayloadLoader payloads,
-        CommandScrubber scrubber,
+        RowScrubber scrubber,
         DatabaseMonitor database,
         PauseManager pauses,
         ReplySender replies,

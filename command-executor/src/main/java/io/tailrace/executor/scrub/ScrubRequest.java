@@ -3,11 +3,11 @@ package io.tailrace.executor.scrub;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.ScrubTable.RowReference;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -44,28 +44,22 @@ record ScrubRequest(
         if (paths.isEmpty()) {
             return Optional.empty();
         }
-        return headers.text(HeaderName.CE_ID)
-                .flatMap(ScrubRequest::parseUuid)
-                .map(id -> new ScrubRequest(
-                        new TopicPartition(record.topic(), record.partition()),
-                        record.offset(),
-                        record.timestamp(),
-                        isCommand,
-                        new RowReference(id, name, keyOf(record).orElseGet(id::toString)),
-                        paths,
-                        headers.longValue(HeaderName.XID)));
-    }
-
-    private static Optional<String> keyOf(ConsumerRecord<byte[], byte[]> record) {
-        return Optional.ofNullable(record.key()).map(key -> new String(key, StandardCharsets.UTF_8));
-    }
-
-    private static Optional<UUID> parseUuid(String text) {
+        UUID id;
         try {
-            return Optional.of(UUID.fromString(text));
+            id = UUID.fromString(headers.text(HeaderName.CE_ID).orElse(""));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
+        String key =
+                record.key() == null ? id.toString() : Bytes.of(record.key()).utf8();
+        return Optional.of(new ScrubRequest(
+                new TopicPartition(record.topic(), record.partition()),
+                record.offset(),
+                record.timestamp(),
+                isCommand,
+                new RowReference(id, name, key),
+                paths,
+                headers.longValue(HeaderName.XID)));
     }
 
     @Override

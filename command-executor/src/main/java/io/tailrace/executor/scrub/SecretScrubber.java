@@ -9,18 +9,15 @@ import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.redact.Secrets;
-import io.tailrace.executor.claim.RedactedSqlError;
+import io.tailrace.executor.claim.ScrubTable;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
@@ -65,10 +62,10 @@ public final class SecretScrubber implements AutoCloseable {
     private static final long NO_LAG = 0;
 
     private final TailraceConfig config;
-    private final BatchScrubber batchScrubber;
+    private final DataSource pool;
+    private final RowScrubber rows;
     private final ExecutorMetrics metrics;
     private final InstantSource clock;
-    private final Secrets secrets;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final Thread thread = Daemons.thread("tailrace-executor-scrub", this::run);
     private boolean offsetsInitialized;
@@ -80,10 +77,10 @@ public final class SecretScrubber implements AutoCloseable {
     /** @param config a configuration with exactly one source */
     public SecretScrubber(TailraceConfig config, DataSource pool, ExecutorMetrics metrics, InstantSource clock) {
         this.config = config;
-        this.batchScrubber = new BatchScrubber(pool, config.source().tables(), metrics);
+        this.pool = pool;
+        this.rows = new RowScrubber(config, metrics);
         this.metrics = metrics;
         this.clock = clock;
-        this.secrets = config.redact().secrets();
     }
 
     public void start() {
@@ -167,9 +164,8 @@ public final class SecretScrubber implements AutoCloseable {
         KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
         try {
             consumer.subscribe(config.topicNames().doneNotes());
-
-            List<ScrubRequest> deferred = List.of();
-            Map<TopicPartition, Long> positions = new HashMap<>();
+            List<ScrubRequest> deferred = new ArrayList<>();
+            Map<TopicPartition, OffsetAndMetadata> committed = Map.of();
             long lastRetryMillis = clock.millis();
             while (stopping.getCount() > 0) {
                 consumer.resume(consumer.paused());
@@ -177,26 +173,25 @@ public final class SecretScrubber implements AutoCloseable {
                     consumer.pause(consumer.assignment());
                 }
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
-
-                // Includes partitions that returned only transaction markers. An offset left before a marker falls out
-                // of range when retention deletes the marker.
-                Set<TopicPartition> advanced = new HashSet<>(records.partitions());
-                ConsumerPositions.known(consumer).forEach((partition, position) -> {
-                    if (!position.equals(positions.put(partition, position))) {
-                        advanced.add(partition);
-                    }
-                });
-                List<ScrubRequest> pending = new ArrayList<>(deferred);
                 // The new owner of a revoked partition reads its requests again.
-                pending.removeIf(request -> !consumer.assignment().contains(request.partition()));
-                if (!pending.isEmpty() && clock.millis() - lastRetryMillis >= RETRY_BACKOFF.toMillis()) {
-                    pending.forEach(request -> advanced.add(request.partition()));
-                    pending = new ArrayList<>(batchScrubber.scrub(pending));
+                deferred.removeIf(request -> !consumer.assignment().contains(request.partition()));
+                if (!deferred.isEmpty() && clock.millis() - lastRetryMillis >= RETRY_BACKOFF.toMillis()) {
+                    deferred = new ArrayList<>(rows.scrub(pool, deferred));
                     lastRetryMillis = clock.millis();
                 }
-                pending.addAll(batchScrubber.scrub(requests(records)));
-                deferred = List.copyOf(pending);
-                commitOffsets(consumer, advanced, deferred);
+                deferred.addAll(rows.scrub(pool, requests(records)));
+                Map<TopicPartition, OffsetAndMetadata> offsets = finishedOffsets(consumer, deferred);
+                if (!offsets.isEmpty() && !offsets.equals(committed)) {
+                    consumer.commitSync(offsets);
+                    committed = offsets;
+                    logged = false;
+                }
+                if (isCaughtUp(consumer)) {
+                    lagSinceMillis = deferred.stream()
+                            .mapToLong(ScrubRequest::timestampMillis)
+                            .min()
+                            .orElse(NO_LAG);
+                }
             }
         } finally {
             consumer.close(CLOSE_TIMEOUT);
@@ -206,34 +201,24 @@ public final class SecretScrubber implements AutoCloseable {
     private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records) {
         List<ScrubRequest> requests = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : records) {
-            ScrubRequest.decode(record, config.ceSource(), secrets).ifPresent(requests::add);
+            ScrubRequest.decode(record, config.ceSource(), config.redact().secrets())
+                    .ifPresent(requests::add);
         }
         requests.forEach(request -> markLagging(request.timestampMillis()));
         return requests;
     }
 
-    /** Commits each partition up to its first deferred request. */
-    private void commitOffsets(
-            KafkaConsumer<?, ?> consumer, Set<TopicPartition> partitions, List<ScrubRequest> deferred) {
+    /**
+     * Each partition's position, or its first deferred request. Positions include transaction markers: an offset left before
+     * a marker falls out of range when retention deletes the marker.
+     */
+    private static Map<TopicPartition, OffsetAndMetadata> finishedOffsets(
+            KafkaConsumer<?, ?> consumer, List<ScrubRequest> deferred) {
+        Map<TopicPartition, Long> first = new HashMap<>(ConsumerPositions.known(consumer));
+        deferred.forEach(request -> first.merge(request.partition(), request.offset(), Math::min));
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        for (TopicPartition partition : partitions) {
-            long first = deferred.stream()
-                    .filter(request -> request.partition().equals(partition))
-                    .mapToLong(ScrubRequest::offset)
-                    .min()
-                    .orElse(Long.MAX_VALUE);
-            offsets.put(partition, new OffsetAndMetadata(Math.min(first, consumer.position(partition))));
-        }
-        if (!offsets.isEmpty()) {
-            consumer.commitSync(offsets);
-            logged = false;
-        }
-        if (isCaughtUp(consumer)) {
-            lagSinceMillis = deferred.stream()
-                    .mapToLong(ScrubRequest::timestampMillis)
-                    .min()
-                    .orElse(NO_LAG);
-        }
+        first.forEach((partition, offset) -> offsets.put(partition, new OffsetAndMetadata(offset)));
+        return offsets;
     }
 
     /** Considers only assigned partitions; other members report their own lag. */
@@ -259,7 +244,7 @@ public final class SecretScrubber implements AutoCloseable {
                     config.source().name(),
                     // A trigger's error message may quote the row.
                     outage instanceof SQLException sqlError
-                            ? RedactedSqlError.describe(sqlError)
+                            ? ScrubTable.describe(sqlError)
                             : outage + KafkaErrors.advice(outage));
         }
     }

@@ -125,7 +125,7 @@ class ScrubTableTest {
                 .hasMessageContaining("4711")
                 .isInstanceOfSatisfying(
                         SQLException.class,
-                        error -> assertThat(RedactedSqlError.describe(error)).isEqualTo("sqlState=P0001"));
+                        error -> assertThat(ScrubTable.describe(error)).isEqualTo("sqlState=P0001"));
         connection.rollback();
         stack.execute(
                 "DROP TRIGGER keep ON tailrace.outbox",
@@ -133,8 +133,8 @@ class ScrubTableTest {
         assertThatThrownBy(() -> events.scrub(connection, id, PATHS))
                 .isInstanceOfSatisfying(
                         SQLException.class,
-                        error -> assertThat(RedactedSqlError.describe(error))
-                                .isEqualTo("sqlState=23514 constraint=has_card"));
+                        error ->
+                                assertThat(ScrubTable.describe(error)).isEqualTo("sqlState=23514 constraint=has_card"));
         connection.rollback();
     }
 

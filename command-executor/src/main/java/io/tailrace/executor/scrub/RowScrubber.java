@@ -1,13 +1,18 @@
 package io.tailrace.executor.scrub;
 
+import io.tailrace.contract.config.RedactConfig.Scrub;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
-import io.tailrace.contract.name.TableNames;
-import io.tailrace.executor.claim.RedactedSqlError;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.ScrubTable;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
@@ -15,22 +20,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Erases secrets from a batch of rows in one transaction, and falls back to one transaction per row on error. Not
- * thread-safe.
+ * Erases secrets from finished rows. Any worker may scrub a command in the transaction that completes it. One thread may
+ * scrub batches, each in one transaction, or on error in one transaction per row.
  *
  * <table>
- * <caption>Handling of a row's error, by its {@link SqlStates} kind</caption>
+ * <caption>Handling of a row's error in a batch, by its {@link SqlStates} kind</caption>
  * <tr><td>Conflict or timeout</td><td>Retried later, while other rows proceed</td></tr>
  * <tr><td>Transient, or needs an operator</td><td>Retried later; thrown if the whole batch fails</td></tr>
  * <tr><td>Rejected by a trigger or constraint</td><td>Logged, counted and skipped, so that it cannot block other
  * rows</td></tr>
  * </table>
  */
-final class BatchScrubber {
+public final class RowScrubber {
 
-    private static final Logger LOG = LoggerFactory.getLogger(BatchScrubber.class);
+    private static final Logger LOG = LoggerFactory.getLogger(RowScrubber.class);
 
-    private final DataSource pool;
+    private final Secrets secrets;
+    private final boolean scrubsOnCompletion;
     private final ScrubTable events;
     private final ScrubTable commands;
     private final ExecutorMetrics metrics;
@@ -38,11 +44,44 @@ final class BatchScrubber {
     /** Whether the current database problem has been logged. */
     private boolean logged;
 
-    BatchScrubber(DataSource pool, TableNames tables, ExecutorMetrics metrics) {
-        this.pool = pool;
-        this.events = ScrubTable.ofEvents(tables);
-        this.commands = ScrubTable.ofCommands(tables);
+    public RowScrubber(TailraceConfig config, ExecutorMetrics metrics) {
+        this.secrets = config.redact().secrets();
+        this.scrubsOnCompletion = config.redact().scrub() == Scrub.ON_DONE;
+        this.events = ScrubTable.ofEvents(config.source().tables());
+        this.commands = ScrubTable.ofCommands(config.source().tables());
         this.metrics = metrics;
+    }
+
+    /** Whether the transaction that finishes this row must scrub it. Never for an event, because the inbox stores no payload. */
+    public boolean needsScrub(ClaimRequest row, String name) {
+        return scrubsOnCompletion
+                && row.event() == null
+                && !secrets.ofCommand(name).isEmpty();
+    }
+
+    /**
+     * Scrubs a finished, locked row in the current transaction. If the database rejects the update, that is logged and
+     * counted; the secrets and the handler's writes both remain.
+     *
+     * @return whether the row changed
+     */
+    public boolean scrub(Connection connection, Claim claim) throws SQLException {
+        if (!needsScrub(claim.request(), claim.name())) {
+            return false;
+        }
+
+        Savepoint savepoint = connection.setSavepoint();
+        try {
+            return commands.scrub(connection, claim.id(), secrets.ofCommand(claim.name()));
+        } catch (SQLException e) {
+            HandlerErrorKind kind = HandlerErrorKind.of(e);
+            if (kind == HandlerErrorKind.CONNECTION_LOST || kind == HandlerErrorKind.OUTAGE) {
+                throw e;
+            }
+            connection.rollback(savepoint);
+            reportRejected("rowId=" + claim.id() + " kind=command", e);
+            return false;
+        }
     }
 
     /**
@@ -51,7 +90,7 @@ final class BatchScrubber {
      * @return the requests to retry later
      * @throws SQLException if the database is down, or all rows fail because of a database problem
      */
-    List<ScrubRequest> scrub(List<ScrubRequest> requests) throws SQLException {
+    List<ScrubRequest> scrub(DataSource pool, List<ScrubRequest> requests) throws SQLException {
         if (requests.isEmpty()) {
             return List.of();
         }
@@ -59,7 +98,7 @@ final class BatchScrubber {
             try {
                 return scrubInTransaction(connection, requests);
             } catch (SQLException error) {
-                LOG.debug("Batch scrub failed; retrying row by row: {}", RedactedSqlError.describe(error));
+                LOG.debug("Batch scrub failed; retrying row by row: {}", ScrubTable.describe(error));
                 // Throws when the connection is lost.
                 connection.rollback();
                 return scrubIndividually(connection, requests);
@@ -78,7 +117,7 @@ final class BatchScrubber {
                 connection.rollback();
                 FailureKind kind = SqlStates.kindOf(error.getSQLState()).orElse(FailureKind.TRANSIENT);
                 if (kind == FailureKind.ROW) {
-                    reportRejected(request, error);
+                    reportRejected(request.toString(), error);
                 } else {
                     deferred.add(request);
                 }
@@ -95,7 +134,7 @@ final class BatchScrubber {
                     "Failed to scrub secrets from {} of {} finished rows; will retry: {}",
                     deferred.size(),
                     requests.size(),
-                    RedactedSqlError.describe(databaseError));
+                    ScrubTable.describe(databaseError));
         }
         logged = databaseError != null;
         return deferred;
@@ -124,11 +163,11 @@ final class BatchScrubber {
     }
 
     /** Logs every rejected row, because it is never retried. */
-    private void reportRejected(ScrubRequest request, SQLException error) {
+    private void reportRejected(String row, SQLException error) {
         metrics.recordScrubRejected();
         LOG.error(
                 "A finished row keeps its secrets because the database rejected the update: {} {}",
-                request,
-                RedactedSqlError.describe(error));
+                row,
+                ScrubTable.describe(error));
     }
 }
