@@ -1,6 +1,7 @@
 package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.consumer.ConsumerSpec;
@@ -41,17 +42,18 @@ final class ChannelWorkers implements AutoCloseable {
 
     private final TailraceConfig config;
     private final String name;
-    private final ExecutorMetrics metrics;
+    final ExecutorMetrics metrics;
     private final KeyedWorkerPool queues;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
     private volatile @Nullable WorkerContext context;
     private volatile @Nullable ExecutorConsumer startedConsumer;
 
-    ChannelWorkers(TailraceConfig config, String name, ExecutorMetrics metrics) {
+    ChannelWorkers(TailraceConfig config, String name, MeterRegistry registry) {
         this.config = config;
         this.name = name;
-        this.metrics = metrics;
+        this.metrics = new ExecutorMetrics(
+                registry, config.source().name(), name, config.executor().workers());
         this.queues = new KeyedWorkerPool(config.executor().workers());
     }
 

@@ -24,7 +24,6 @@ import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.executor.webhook.Webhooks;
 import java.time.Clock;
@@ -59,7 +58,7 @@ public final class CommandExecutor implements Part {
     private final TailraceConfig config;
     private final Clock clock;
     private final MeterRegistry registry;
-    private final ExecutorMetrics metrics;
+
     private final ChannelWorkers workers;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final CountDownLatch kafkaChecked = new CountDownLatch(1);
@@ -91,9 +90,7 @@ public final class CommandExecutor implements Part {
         this.handlers = handlers;
         this.clock = clock;
         this.registry = registry;
-        this.metrics = new ExecutorMetrics(
-                registry, config.source().name(), config.executor().workers());
-        this.workers = new ChannelWorkers(config, Topics.COMMANDS, metrics);
+        this.workers = new ChannelWorkers(config, Topics.COMMANDS, registry);
     }
 
     @Override
@@ -159,10 +156,10 @@ public final class CommandExecutor implements Part {
         handlers = Webhooks.addTo(handlers, config.executor().webhooks(), clock);
         ExecutorChecks.requireConfigured(config, handlers);
 
-        PeerDiscovery sets = workers.closeOnStop(new PeerDiscovery(config, handlers, metrics));
-        workers.open(handlers, sets, clock);
+        PeerDiscovery peers = workers.closeOnStop(new PeerDiscovery(config, handlers, workers.metrics));
+        workers.open(handlers, peers, clock);
         config.subscriptions().forEach(this::openSubscription);
-        Daemons.start("tailrace-executor-starter", () -> prepareTopicsAndJoin(sets));
+        Daemons.start("tailrace-executor-starter", () -> prepareTopicsAndJoin(peers));
     }
 
     private void openSubscription(SubscriptionConfig subscription) {
@@ -172,10 +169,9 @@ public final class CommandExecutor implements Part {
                     subscription.name());
             return;
         }
-        SubscriptionExecutor executor =
-                new SubscriptionExecutor(config, () -> routes, subscription, handlers, registry, clock);
+        SubscriptionExecutor executor = new SubscriptionExecutor(config, () -> routes, subscription, registry, clock);
         subscriptions.add(executor);
-        executor.open();
+        executor.open(handlers);
     }
 
     /** Closes commands and subscriptions in parallel, so that their Kafka timeouts do not add up. */
@@ -193,35 +189,19 @@ public final class CommandExecutor implements Part {
         }
     }
 
-    private void prepareTopicsAndJoin(PeerDiscovery sets) {
-        boolean logged = false;
+    private void prepareTopicsAndJoin(PeerDiscovery peers) {
+
         while (stopping.getCount() > 0) {
             try (Admin admin = KafkaClients.admin(config.kafka())) {
-                TopicProvisioner keeper = new TopicProvisioner(
-                        admin,
-                        config.kafka().bootstrapServers(),
-                        config.topics().autoCreate());
-                new PartitionCountCheck(admin, config)
-                        .ensureTopics(
-                                keeper,
-                                new TopicCatalog(config.topicNames(), config.topics())
-                                        .executorTopics(config.subscriptionNames()),
-                                List.of());
-                new GroupOffsetInitializer(admin, config, ExecutorConsumer.commandGroup(config))
-                        .withTransactional(ExecutorConsumer.isTransactional(config))
-                        .ensureOffsets(ExecutorConsumer.commandTopics(config));
-                Topics topics = config.topicNames();
-                int generation = TopicGeneration.of(topics.commands(), admin, config.kafka(), topics.operations());
-                joinGroup(sets, ConsumerSpec.ofCommands(config, generation, sets.clientIdSuffix()));
+                joinGroup(peers, prepareTopics(admin, peers));
                 return;
             } catch (StartRefused e) {
                 failStart(String.valueOf(e.getMessage()));
                 return;
             } catch (KafkaException unreachable) {
                 String reason = KafkaErrors.describe(unreachable, config.kafka());
-                if (!logged) {
+                if (health().state() == State.STARTING) {
                     LOG.warn("The executor cannot start yet and keeps retrying. {}", reason);
-                    logged = true;
                 }
                 setState(State.WAITING, reason);
                 backOff();
@@ -235,7 +215,21 @@ public final class CommandExecutor implements Part {
         }
     }
 
-    private synchronized void joinGroup(PeerDiscovery sets, ConsumerSpec consumerSpec) {
+    private ConsumerSpec prepareTopics(Admin admin, PeerDiscovery peers) {
+        Topics topics = config.topicNames();
+        TopicCatalog catalog = new TopicCatalog(topics, config.topics());
+        TopicProvisioner provisioner = new TopicProvisioner(
+                admin, config.kafka().bootstrapServers(), config.topics().autoCreate());
+        new PartitionCountCheck(admin, config)
+                .ensureTopics(provisioner, catalog.executorTopics(config.subscriptionNames()), List.of());
+        new GroupOffsetInitializer(admin, config, ExecutorConsumer.commandGroup(config))
+                .withTransactional(ExecutorConsumer.isTransactional(config))
+                .ensureOffsets(ExecutorConsumer.commandTopics(config));
+        int generation = TopicGeneration.of(topics.commands(), admin, config.kafka(), topics.operations());
+        return ConsumerSpec.ofCommands(config, generation, peers.clientIdSuffix());
+    }
+
+    private synchronized void joinGroup(PeerDiscovery peers, ConsumerSpec consumerSpec) {
         if (ownHealth.state() == State.STOPPED) {
             return;
         }
@@ -244,12 +238,12 @@ public final class CommandExecutor implements Part {
                 handlers.names().isEmpty() ? "none" : String.join(", ", new TreeSet<>(handlers.names())),
                 config.source().name());
         if (config.redact().scrubs()) {
-            workers.closeOnStop(new SecretScrubber(config, workers.pool(), metrics, clock))
+            workers.closeOnStop(new SecretScrubber(config, workers.pool(), workers.metrics, clock))
                     .start();
         }
         workers.closeOnStop(new CheckpointWriter(config));
         workers.consume(consumerSpec);
-        sets.start();
+        peers.start();
         subscriptions.forEach(SubscriptionExecutor::startConsuming);
         ownHealth = new Health(State.READY, "");
     }

@@ -20,10 +20,10 @@ import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.SubscriptionPatterns.Role;
 import io.tailrace.executor.consumer.ConsumerSpec;
+import io.tailrace.executor.consumer.EventDecoder;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,16 +57,15 @@ final class SubscriptionExecutor implements AutoCloseable {
     private final TailraceConfig config;
     private final Supplier<RoutesConfig> routes;
     private final SubscriptionConfig subscription;
-    private final Handlers handlers;
+
     private final Clock clock;
-    private final ExecutorMetrics metrics;
+
     private final ChannelWorkers workers;
     private final String redeliveryTopic;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final HiddenTopicReporter hidden = new HiddenTopicReporter();
 
-    /** Guarded by this. */
-    private Health ownHealth = new Health(State.STARTING, "");
+    private volatile Health ownHealth = new Health(State.STARTING, "");
 
     /** The topics being consumed, including the redelivery topic. */
     private volatile List<String> topics = List.of();
@@ -84,18 +83,15 @@ final class SubscriptionExecutor implements AutoCloseable {
             TailraceConfig config,
             Supplier<RoutesConfig> routes,
             SubscriptionConfig subscription,
-            Handlers handlers,
             MeterRegistry registry,
             Clock clock) {
         this.config = config.with(toExecutorConfig(config.executor(), subscription));
         this.routes = routes;
         this.patterns = new SubscriptionPatterns(config, subscription);
         this.subscription = subscription;
-        this.handlers = handlers;
+
         this.clock = clock;
-        this.metrics =
-                new ExecutorMetrics(registry, config.source().name(), subscription.name(), subscription.workers());
-        this.workers = new ChannelWorkers(this.config, subscription.name(), metrics);
+        this.workers = new ChannelWorkers(this.config, subscription.name(), registry);
         this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
     }
 
@@ -112,7 +108,7 @@ final class SubscriptionExecutor implements AutoCloseable {
     }
 
     /** @throws StartRefused if the database does not meet the executor's requirements */
-    synchronized void open() {
+    void open(Handlers handlers) {
         workers.open(handlers, null, clock);
     }
 
@@ -121,8 +117,9 @@ final class SubscriptionExecutor implements AutoCloseable {
         Daemons.start("tailrace-subscription-" + subscription.name(), this::runDiscoveryLoop);
     }
 
-    synchronized Health health() {
-        Health health = ownHealth.isReady() ? workers.health() : ownHealth;
+    Health health() {
+        Health own = ownHealth;
+        Health health = own.isReady() ? workers.health() : own;
         return health.isReady()
                 ? health
                 : new Health(health.state(), "subscription %s: %s".formatted(subscription.name(), health.detail()));
@@ -130,8 +127,10 @@ final class SubscriptionExecutor implements AutoCloseable {
 
     @Override
     public void close() {
-        stopping.countDown();
-        setState(State.STOPPED, "");
+        // Under the lock, so that no consumer starts after the workers have closed.
+        synchronized (this) {
+            stopping.countDown();
+        }
         workers.close();
     }
 
@@ -147,12 +146,12 @@ final class SubscriptionExecutor implements AutoCloseable {
                     "Subscription {} is stopped until the executor restarts: {}",
                     subscription.name(),
                     refused.getMessage());
-            setState(State.FAILED, String.valueOf(refused.getMessage()));
+            ownHealth = new Health(State.FAILED, String.valueOf(refused.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException bug) {
             LOG.error("Unexpected error in subscription {}; restart the executor", subscription.name(), bug);
-            setState(State.FAILED, bug.toString());
+            ownHealth = new Health(State.FAILED, bug.toString());
         }
     }
 
@@ -161,14 +160,13 @@ final class SubscriptionExecutor implements AutoCloseable {
             patterns.compareWithMembers(admin);
             refreshTopics(admin);
             if (started && patterns.role() != Role.AWAIT_HANDOVER) {
-                setState(State.READY, "");
+                ownHealth = Health.ready();
             }
             return started;
         } catch (KafkaException e) {
             LOG.debug("Failed to refresh the topics of {}; will retry", subscription.name(), e);
             if (!started) {
-
-                setState(State.WAITING, KafkaErrors.describe(e, config.kafka()));
+                ownHealth = new Health(State.WAITING, KafkaErrors.describe(e, config.kafka()));
             }
             return false;
         }
@@ -262,25 +260,17 @@ final class SubscriptionExecutor implements AutoCloseable {
                 clock.millis() - retention.inbox().multipliedBy(9).dividedBy(10).toMillis());
     }
 
-    private ConsumerSpec consumerSpec() {
-        return ConsumerSpec.ofSubscription(
-                config,
-                subscription,
-                () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics,
-                topicIdHashes,
-                patterns.clientIdSuffix());
-    }
-
     private synchronized void consume(List<String> initialized) {
         topics = List.copyOf(initialized);
         if (workers.startedConsumer() == null && stopping.getCount() > 0) {
-            workers.consume(consumerSpec());
-        }
-    }
-
-    private synchronized void setState(State state, String detail) {
-        if (ownHealth.state() != State.STOPPED) {
-            ownHealth = new Health(state, detail);
+            Supplier<List<String>> toRead = () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics;
+            EventDecoder decoder = new EventDecoder(
+                    subscription,
+                    config.topicNames(),
+                    config.ceSource(),
+                    config.topics().partitions());
+            workers.consume(
+                    new ConsumerSpec(patterns.group(), toRead, decoder, topicIdHashes, patterns.clientIdSuffix()));
         }
     }
 }

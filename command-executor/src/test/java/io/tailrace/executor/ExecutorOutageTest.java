@@ -349,7 +349,9 @@ class ExecutorOutageTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 Admin admin = stack.admin();
                 PeerDiscovery discovery = new PeerDiscovery(
-                        shop.config, Handlers.of(), new ExecutorMetrics(new SimpleMeterRegistry(), "shop", 1))) {
+                        shop.config,
+                        Handlers.of(),
+                        new ExecutorMetrics(new SimpleMeterRegistry(), "shop", "commands", 1))) {
             shop.executor(EffectHandlers.succeeding("bill"), EffectHandlers.succeeding("ship"));
             CommandExecutor same = shop.executor(EffectHandlers.succeeding("ship"), EffectHandlers.succeeding("bill"));
             shop.awaitUntil(

@@ -73,7 +73,7 @@ class ScrubberTest {
             Duration limit = Duration.ofSeconds(30);
             try (HikariDataSource pool = ExecutorPool.open(config, limit);
                     SecretScrubber scrubber = new SecretScrubber(
-                            config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+                            config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                 scrubber.start();
                 shop.awaitUntil(() -> lag() > 1);
                 assertThat(hasSecret(stack, done))
@@ -132,14 +132,14 @@ class ScrubberTest {
                     HikariDataSource closed = ExecutorPool.open(config, Duration.ofSeconds(30))) {
                 closed.close();
                 try (SecretScrubber scrubber = new SecretScrubber(
-                        config, closed, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+                        config, closed, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                     scrubber.start();
                     shop.awaitUntil(() -> lag() > 3);
                     assertThat(hasSecret(stack, done)).isTrue();
                 }
                 registry.clear();
-                try (SecretScrubber next =
-                        new SecretScrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+                try (SecretScrubber next = new SecretScrubber(
+                        config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                     next.start();
                     shop.awaitUntil(() -> !hasSecret(stack, done) && lag() == 0);
                 }
@@ -173,8 +173,8 @@ class ScrubberTest {
                             sendDone(router, config, Topics.EVENTS, headers(id, "sales." + name, config.ceSource())));
             router.flush();
             try (HikariDataSource pool = ExecutorPool.open(config, Duration.ofSeconds(30))) {
-                try (SecretScrubber first =
-                        new SecretScrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+                try (SecretScrubber first = new SecretScrubber(
+                        config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                     first.start();
                     shop.awaitUntil(() -> !hasSecret(stack, behind));
                     assertThat(hasSecret(stack, locked)).isTrue();
@@ -183,8 +183,8 @@ class ScrubberTest {
                     shop.awaitUntil(() -> refusals() == 1);
                 }
                 registry.clear();
-                try (SecretScrubber next =
-                        new SecretScrubber(config, pool, new ExecutorMetrics(registry, "shop", 1), Clock.systemUTC())) {
+                try (SecretScrubber next = new SecretScrubber(
+                        config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                     next.start();
                     application.commit();
                     stack.execute("DROP TRIGGER full_up ON tailrace.outbox");

@@ -1,6 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +11,9 @@ import java.util.function.Supplier;
  *
  * <p>The topic list may grow. Every partition of a topic must have a committed offset before the topic is listed.
  * Immutable, apart from the live views of topics and topic ids.
+ *
+ * @param topics called before every poll
+ * @param topicIdHashes the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each routed topic
  */
 public record ConsumerSpec(
         String group,
@@ -35,31 +37,6 @@ public record ConsumerSpec(
                 () -> topics,
                 new DueCommandDecoder(config.topicNames(), config.ceSource(), generation),
                 Map.of(),
-                clientIdSuffix);
-    }
-
-    /**
-     * Returns the settings for consuming a subscription's events and their redeliveries.
-     *
-     * @param topics called before every poll
-     * @param topicIdHashes live view of the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each routed topic
-     */
-    public static ConsumerSpec ofSubscription(
-            TailraceConfig config,
-            SubscriptionConfig subscription,
-            Supplier<List<String>> topics,
-            Map<String, String> topicIdHashes,
-            String clientIdSuffix) {
-        return new ConsumerSpec(
-                config.namespace()
-                        .executorGroup(subscription.name(), config.source().name()),
-                topics,
-                new EventDecoder(
-                        subscription,
-                        config.topicNames(),
-                        config.ceSource(),
-                        config.topics().partitions()),
-                topicIdHashes,
                 clientIdSuffix);
     }
 

@@ -10,7 +10,7 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /** Filters and decodes the Kafka records that an executor consumes. */
-interface DueRecordDecoder {
+public interface DueRecordDecoder {
 
     /** Whether the record is meant for this consumer. Other records are skipped without decoding. */
     boolean accepts(ConsumerRecord<byte[], byte[]> record);

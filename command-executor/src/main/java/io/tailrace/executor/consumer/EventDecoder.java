@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Selects and decodes a subscription's events from the routed topics and from its redelivery topic. An event's place is
  * its {@code seq} header, on any topic.
  */
-final class EventDecoder implements DueRecordDecoder {
+public final class EventDecoder implements DueRecordDecoder {
 
     private static final String JSON_TYPE = "application/json";
 
@@ -39,7 +39,7 @@ final class EventDecoder implements DueRecordDecoder {
     private final int rawPartitions;
 
     /** @param ownSource the {@code ce_source} whose events this executor handles */
-    EventDecoder(SubscriptionConfig subscription, Topics topics, String ownSource, int rawPartitions) {
+    public EventDecoder(SubscriptionConfig subscription, Topics topics, String ownSource, int rawPartitions) {
         this.subscription = subscription;
         this.redeliveryTopic = topics.redelivery(subscription.name());
         this.ownSource = ownSource;

@@ -6,19 +6,17 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.tailrace.contract.MetricNames;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleSupplier;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,28 +35,22 @@ public final class ExecutorMetrics {
     /** The {@code name} tag of rows without a handler. */
     public static final String NO_HANDLER = "(no handler)";
 
-    private static final String SECONDS = "seconds";
-
     private final MeterRegistry registry;
     private final Tags commonTags;
     private final NameTagLimiter names = new NameTagLimiter();
-    private final AtomicInteger queued;
-    private final AtomicInteger assigned;
-    private final AtomicInteger sourceDown;
+    private final AtomicInteger queued = new AtomicInteger();
+    private final AtomicInteger assigned = new AtomicInteger();
+    private final AtomicInteger sourceDown = new AtomicInteger();
     private final Timer dueLag;
 
     /** A {@link System#nanoTime} value; null if all rows read are finished. */
     private volatile @Nullable Long oldestUnfinishedNanos;
 
-    private final Counter missing;
-    private final Counter unreadable;
-    private final List<Counter> restarts;
-
     /** Caches the meters that every row updates, to avoid registry lookups. */
     private final ConcurrentMap<String, Timer> durations = new ConcurrentHashMap<>();
 
     private final ConcurrentMap<Processed, Counter> processed = new ConcurrentHashMap<>();
-    private final ConcurrentMap<String, List<Gauge>> unavailable = new ConcurrentHashMap<>();
+    private final Set<String> unavailableNames = ConcurrentHashMap.newKeySet();
 
     private record Processed(String name, Outcome outcome) {}
 
@@ -98,99 +90,57 @@ public final class ExecutorMetrics {
         ROW_GONE
     }
 
-    /** Creates the meters for commands. */
-    public ExecutorMetrics(MeterRegistry registry, String source, int workers) {
-        this(registry, source, Topics.COMMANDS, workers);
-    }
-
     /** @param subscription a subscription's name, or {@code commands} */
     public ExecutorMetrics(MeterRegistry registry, String source, String subscription, int workers) {
         this.registry = registry;
         this.commonTags = Tags.of("source", source, "subscription", subscription);
-        this.queued =
-                Objects.requireNonNull(registry.gauge("tailrace.executor.queued", commonTags, new AtomicInteger()));
-        this.assigned =
-                Objects.requireNonNull(registry.gauge("tailrace.executor.partitions", commonTags, new AtomicInteger()));
-        this.sourceDown = Objects.requireNonNull(
-                registry.gauge("tailrace.executor.source.down", commonTags, new AtomicInteger()));
-        gauge("tailrace.executor.workers", "Worker threads", null, commonTags, () -> workers);
-        gauge(
-                "tailrace.executor.oldest.overdue.age",
-                "Time since the oldest unfinished row was read; 0 if there is none",
-                SECONDS,
-                commonTags,
-                this::oldestAge);
-        this.dueLag = Timer.builder("tailrace.executor.due.lag")
+        this.dueLag = Timer.builder(PREFIX + "due.lag")
                 .tags(commonTags)
                 .publishPercentileHistogram()
                 .register(registry);
-        this.missing = Counter.builder("tailrace.executor.handler.missing")
-                .tags(commonTags)
-                .register(registry);
-        this.unreadable =
-                Counter.builder("tailrace.executor.unreadable").tags(commonTags).register(registry);
-        this.restarts = counters("tailrace.executor.client.restarts", commonTags);
+        registry.gauge(PREFIX + "queued", commonTags, queued);
+        registry.gauge(PREFIX + "partitions", commonTags, assigned);
+        registry.gauge(PREFIX + "source.down", commonTags, sourceDown);
+        gauge("workers", "Worker threads", () -> workers);
+        age("oldest.overdue.age", "Time since the oldest unfinished row was read", this::oldestAge);
+        // These counters are exported from the start.
+        List.of("handler.missing", "unreadable", "client.restarts").forEach(name -> count(name, 0));
     }
 
-    public void registerBusyWorkers(IntSupplier busy) {
-        gauge("tailrace.executor.running", "Busy workers", null, commonTags, busy::getAsInt);
+    public void registerBusyWorkers(Supplier<Number> busy) {
+        gauge("running", "Busy workers", busy);
     }
 
-    public void registerStuckHandlers(IntSupplier runs) {
-        gauge(
-                "tailrace.executor.stuck.handlers",
-                "Handlers still running 10 s after their timeout; each occupies a worker",
-                null,
-                commonTags,
-                runs::getAsInt);
+    public void registerStuckHandlers(Supplier<Number> runs) {
+        gauge("stuck.handlers", "Handlers still running 10 s after their timeout; each occupies a worker", runs);
     }
 
-    public void registerHandlerSets(IntSupplier sets) {
-        gauge(
-                "tailrace.executor.handler.sets",
-                "Distinct handler sets among the executors of the source",
-                null,
-                commonTags,
-                sets::getAsInt);
+    public void registerHandlerSets(Supplier<Number> sets) {
+        gauge("handler.sets", "Distinct handler sets among the executors of the source", sets);
     }
 
-    public void registerPausedNames(String kind, IntSupplier names) {
-        gauge("tailrace.executor.paused.names", "Paused names", null, commonTags.and("kind", kind), names::getAsInt);
+    public void registerPausedNames(String kind, Supplier<Number> names) {
+        gauge("paused.names", "Paused names", names, "kind", kind);
     }
 
     public void registerUnavailableAge(String name, DoubleSupplier oldestSeconds) {
-        unavailable.computeIfAbsent(
-                names.label(name),
-                key -> gauge(
-                        "tailrace.executor.unavailable.age",
-                        "Longest current wait for an unavailable dependency; 0 if there is none",
-                        SECONDS,
-                        commonTags.and("name", key),
-                        oldestSeconds::getAsDouble));
+        String label = names.label(name);
+        if (unavailableNames.add(label)) {
+            age("unavailable.age", "Longest current wait for an unavailable dependency", oldestSeconds, "name", label);
+        }
     }
 
     public void registerScrubLag(DoubleSupplier lagSeconds) {
-        gauge(
-                "tailrace.executor.scrub.lag",
-                "Age of the oldest pending scrub; 0 if there is none",
-                SECONDS,
-                commonTags,
-                lagSeconds::getAsDouble);
+        age("scrub.lag", "Age of the oldest pending scrub", lagSeconds);
     }
 
     public void recordScrubbed(int rows) {
-        Counter.builder("tailrace.executor.scrubbed.rows")
-                .tags(commonTags)
-                .register(registry)
-                .increment(rows);
+        count("scrubbed.rows", rows);
     }
 
     /** Counts a finished row that keeps its secrets because the database rejected the update. */
     public void recordScrubRejected() {
-        Counter.builder("tailrace.executor.scrub.refused.rows")
-                .tags(commonTags)
-                .register(registry)
-                .increment();
+        count("scrub.refused.rows", 1);
     }
 
     public void setQueued(int rows) {
@@ -217,12 +167,12 @@ public final class ExecutorMetrics {
 
     /** Counts a record on an internal topic that cannot be decoded. */
     public void recordUnreadable() {
-        unreadable.increment();
+        count("unreadable", 1);
     }
 
     /** Counts a replacement of the Kafka consumer. */
     public void intakeRestarted() {
-        restarts.forEach(Counter::increment);
+        count("client.restarts", 1);
     }
 
     /** Records the time from a row's due time to the start of its handler. */
@@ -231,76 +181,77 @@ public final class ExecutorMetrics {
     }
 
     public void recordDuration(String name, Duration duration) {
-        durations
-                .computeIfAbsent(
-                        names.label(name),
-                        key -> Timer.builder("tailrace.executor.duration")
-                                .tags(commonTags.and("name", key))
-                                .register(registry))
-                .record(duration);
+        durations.computeIfAbsent(names.label(name), this::durationTimer).record(duration);
     }
 
     public void recordOutcome(String name, Outcome outcome) {
         processed
-                .computeIfAbsent(
-                        new Processed(names.label(name), outcome),
-                        key -> Counter.builder("tailrace.executor.processed")
-                                .tags(commonTags.and("name", key.name(), "outcome", tagValue(outcome)))
-                                .register(registry))
+                .computeIfAbsent(new Processed(names.label(name), outcome), this::processedCounter)
                 .increment();
     }
 
     public void recordAttempts(String name, int used) {
-        Counter.builder("tailrace.executor.attempts")
-                .tags(commonTags.and("name", names.label(name)))
-                .register(registry)
-                .increment(used);
+        count("attempts", used, "name", names.label(name));
     }
 
     public void recordMissingHandler() {
-        missing.increment();
+        count("handler.missing", 1);
     }
 
     public void recordBackoff(BackoffReason reason) {
-        counters("tailrace.executor.backoffs", commonTags.and("why", tagValue(reason)))
-                .forEach(Counter::increment);
+        count("backoffs", 1, "why", tagValue(reason));
     }
 
     /** Counts a reply that Kafka acknowledged. */
     public void recordReply(RecordKind kind) {
-        counters("tailrace.executor.replies", commonTags.and("kind", kind.text()))
-                .forEach(Counter::increment);
+        count("replies", 1, "kind", kind.text());
     }
 
     /** Counts a reply that failed to send and will be rebuilt. */
     public void recordFailedReply() {
-        counters("tailrace.executor.replies.failed", commonTags).forEach(Counter::increment);
+        count("replies.failed", 1);
     }
 
     /** Counts a reply that was too old to send and will be rebuilt. */
     public void recordOutdatedReply() {
-        counters("tailrace.executor.replies.outdated", commonTags).forEach(Counter::increment);
+        count("replies.outdated", 1);
     }
 
-    private List<Counter> counters(String name, Tags tags) {
-        return MetricNames.withAlias(name).stream()
-                .map(each -> Counter.builder(each).tags(tags).register(registry))
-                .toList();
+    private Timer durationTimer(String name) {
+        return registry.timer(PREFIX + "duration", commonTags.and("name", name));
     }
 
-    private List<Gauge> gauge(
-            String name, String description, @Nullable String unit, Tags tags, Supplier<Number> value) {
-        return MetricNames.withAlias(name).stream()
-                .map(each -> Gauge.builder(each, value)
-                        .description(description)
-                        .baseUnit(unit)
-                        .tags(tags)
-                        .strongReference(true)
-                        .register(registry))
-                .toList();
+    private Counter processedCounter(Processed key) {
+        Tags tags = commonTags.and("name", key.name(), "outcome", tagValue(key.outcome()));
+        return registry.counter(PREFIX + "processed", tags);
     }
 
-    private static String tagValue(Enum<?> value) {
+    private void count(String name, int amount, String... tags) {
+        for (String each : MetricNames.withAlias(PREFIX + name)) {
+            registry.counter(each, commonTags.and(tags)).increment(amount);
+        }
+    }
+
+    private void gauge(String name, String description, Supplier<Number> value, String... tags) {
+        for (String each : MetricNames.withAlias(PREFIX + name)) {
+            Gauge.builder(each, value)
+                    .description(description)
+                    .tags(commonTags.and(tags))
+                    .register(registry);
+        }
+    }
+
+    private void age(String name, String description, DoubleSupplier seconds, String... tags) {
+        for (String each : MetricNames.withAlias(PREFIX + name)) {
+            Gauge.builder(each, seconds::getAsDouble)
+                    .description(description + "; 0 if there is none")
+                    .baseUnit("seconds")
+                    .tags(commonTags.and(tags))
+                    .register(registry);
+        }
+    }
+
+    static String tagValue(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

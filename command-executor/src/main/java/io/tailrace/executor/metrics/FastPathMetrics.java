@@ -1,11 +1,8 @@
 package io.tailrace.executor.metrics;
 
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
-import java.util.Locale;
 
 /**
  * Records outcomes and durations of events that the publishing process handles directly. The duration timer is shared
@@ -23,17 +20,12 @@ public final class FastPathMetrics {
     }
 
     public void recordDuration(String name, Duration duration) {
-        Timer.builder("tailrace.executor.duration")
-                .tags(commonTags.and("name", names.label(name)))
-                .register(registry)
-                .record(duration);
+        Tags tags = commonTags.and("name", names.label(name));
+        registry.timer(ExecutorMetrics.PREFIX + "duration", tags).record(duration);
     }
 
     public void recordOutcome(Enum<?> outcome) {
-        String tagValue = outcome.name().toLowerCase(Locale.ROOT).replace('_', '-');
-        Counter.builder("tailrace.executor.fast.path")
-                .tags(commonTags.and("outcome", tagValue))
-                .register(registry)
-                .increment();
+        Tags tags = commonTags.and("outcome", ExecutorMetrics.tagValue(outcome));
+        registry.counter(ExecutorMetrics.PREFIX + "fast.path", tags).increment();
     }
 }

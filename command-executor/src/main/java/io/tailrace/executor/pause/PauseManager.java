@@ -112,7 +112,7 @@ public final class PauseManager implements AutoCloseable {
         this.config = config.executor();
         this.logSubject = channel.equals(Topics.COMMANDS) ? "Commands" : "Events of " + channel;
         for (PauseKind kind : PauseKind.values()) {
-            metrics.registerPausedNames(kind.text(), () -> (int) count(kind));
+            metrics.registerPausedNames(kind.text(), () -> count(kind));
         }
     }
 

@@ -47,7 +47,7 @@ class MetricNamesTest {
         MockClock clock = new MockClock();
         SimpleConfig config = Map.of("simple.mode", "step")::get;
         SimpleMeterRegistry registry = new SimpleMeterRegistry(config, clock);
-        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
+        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "commands", 1);
 
         for (int step = 0; step < 2; step++) {
             metrics.recordReply(RecordKind.DONE);
@@ -62,7 +62,7 @@ class MetricNamesTest {
     @Test
     void reportsAgeOfOldestUnsettledRecord() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
+        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "commands", 1);
         var age = registry.get("tailrace.executor.oldest.overdue.age").gauge();
         assertThat(age.value()).isZero();
         metrics.oldestUnfinishedNanos(
@@ -75,7 +75,7 @@ class MetricNamesTest {
     @Test
     void theReferenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", 1);
+        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "commands", 1);
         metrics.registerBusyWorkers(() -> 0);
         metrics.registerStuckHandlers(() -> 2);
         metrics.intakeRestarted();

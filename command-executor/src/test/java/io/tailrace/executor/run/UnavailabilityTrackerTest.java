@@ -16,7 +16,7 @@ class UnavailabilityTrackerTest {
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final AtomicLong now = new AtomicLong();
     private final UnavailabilityTracker tracker =
-            new UnavailabilityTracker(new ExecutorMetrics(meters, "shop", 1), now::get);
+            new UnavailabilityTracker(new ExecutorMetrics(meters, "shop", "commands", 1), now::get);
     private final UUID first = new UUID(0, 1);
     private final UUID second = new UUID(0, 2);
 
