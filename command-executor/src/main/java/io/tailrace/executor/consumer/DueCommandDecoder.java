@@ -9,7 +9,6 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.ClaimRequest;
-import io.tailrace.executor.consumer.DueRecord.Arrival;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -70,8 +69,8 @@ final class DueCommandDecoder implements DueRecordDecoder {
     @Override
     public DueRecord decode(ConsumerRecord<byte[], byte[]> record) throws MalformedRecordException {
         Headers headers = KafkaHeaders.fromKafka(record.headers());
-        Arrival arrival = arrivalOf(record.topic(), headers);
-        boolean fromLane = arrival != Arrival.DIRECT;
+        boolean fromLane = record.topic().equals(redeliveryTopic)
+                || headers.text(HeaderName.FORWARDED_BY).isPresent();
         if (!headers.text(HeaderName.CE_SOURCE).equals(Optional.of(ownSource))) {
             throw new MalformedRecordException("header ce_source is missing or names another source");
         }
@@ -95,15 +94,8 @@ final class DueCommandDecoder implements DueRecordDecoder {
                 record.key() == null ? Bytes.utf8(id.toString()) : Bytes.of(record.key()),
                 record.value() == null ? null : Bytes.of(record.value()),
                 headers,
-                arrival,
+                fromLane,
                 row);
-    }
-
-    private Arrival arrivalOf(String topic, Headers headers) {
-        if (headers.text(HeaderName.FORWARDED_BY).isPresent()) {
-            return Arrival.FORWARDED;
-        }
-        return topic.equals(redeliveryTopic) ? Arrival.REDELIVERED : Arrival.DIRECT;
     }
 
     /**

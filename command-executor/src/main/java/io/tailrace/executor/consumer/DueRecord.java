@@ -4,6 +4,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.ClaimRequest;
+import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key the record key, reused for every reply
  * @param value the payload; null if the record carries none
+ * @param isFromLane whether a lane of the router dispatched the row, directly or through an executor that lacks the
+ *     handler; the lane expects a reply for every outcome
  * @param row identifies the database row to claim
  */
 public record DueRecord(
@@ -20,39 +23,20 @@ public record DueRecord(
         Bytes key,
         @Nullable Bytes value,
         Headers headers,
-        Arrival arrival,
+        boolean isFromLane,
         ClaimRequest row) {
 
     /** Estimated heap overhead of a record with about twenty short headers. */
     private static final int OVERHEAD_BYTES = 2048;
-
-    /** How a record reached an executor. */
-    public enum Arrival {
-        /** On the due or routed topic. */
-        DIRECT,
-        /** From a lane of the router, on the redelivery topic. */
-        REDELIVERED,
-        /** From a lane, through an executor that lacks the handler. */
-        FORWARDED
-    }
-
-    /** Whether a lane of the router dispatched this record, and so expects a reply for every outcome. */
-    public boolean isFromLane() {
-        return arrival != Arrival.DIRECT;
-    }
 
     /** Returns the name in the record's header. The name in the database row takes precedence. */
     public String name() {
         return headers.text(HeaderName.CE_TYPE).orElse("");
     }
 
-    /**
-     * Returns a value that is equal for rows that must run in order: source and ordering key, or the offset for an
-     * unkeyed row.
-     */
+    /** Equal for rows that must run in order: the ordering key, or the offset for an unkeyed row. A consumer reads one source. */
     Object queueKey() {
-        String orderingKey = row.orderingKey();
-        return orderingKey == null ? (Object) offset : new SourceKey(row.source(), orderingKey);
+        return Objects.requireNonNullElse(row.orderingKey(), offset);
     }
 
     /** Estimates the heap size of this record while it is queued. */
@@ -63,8 +47,6 @@ public record DueRecord(
         }
         return bytes;
     }
-
-    private record SourceKey(String source, String key) {}
 
     /** Omits payload and headers, so the result is safe to log. */
     @Override

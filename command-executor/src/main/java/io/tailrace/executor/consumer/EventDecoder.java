@@ -28,10 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventDecoder implements DueRecordDecoder {
 
-    private static final String JSON_TYPE = "application/json";
-
-    private static final String OMITTED = "omitted";
-
     private final SubscriptionConfig subscription;
     private final String redeliveryTopic;
     private final String ownSource;
@@ -90,7 +86,7 @@ public final class EventDecoder implements DueRecordDecoder {
                 recordKey,
                 record.value() == null ? null : Bytes.of(record.value()),
                 withRawLocation(headers, raw),
-                fromLane ? DueRecord.Arrival.REDELIVERED : DueRecord.Arrival.DIRECT,
+                fromLane,
                 row);
     }
 
@@ -123,7 +119,7 @@ public final class EventDecoder implements DueRecordDecoder {
                 version,
                 value == null ? null : Bytes.of(value),
                 isIncomplete(headers),
-                headers.text(HeaderName.CONTENT_TYPE).orElse(JSON_TYPE),
+                headers.text(HeaderName.CONTENT_TYPE).orElse("application/json"),
                 CustomHeaders.toJson(headers),
                 headers.origin(),
                 raw,
@@ -136,7 +132,7 @@ public final class EventDecoder implements DueRecordDecoder {
 
     /** A replay lacks the secrets that were redacted in its dead letter. */
     private static boolean isIncomplete(Headers headers) {
-        return headers.text(HeaderName.PAYLOAD).filter(OMITTED::equals).isPresent()
+        return headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent()
                 || (isReplay(headers) && headers.entries().stream().anyMatch(entry -> entry.value() == null));
     }
 

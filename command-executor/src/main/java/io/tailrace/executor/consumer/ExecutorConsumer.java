@@ -1,5 +1,6 @@
 package io.tailrace.executor.consumer;
 
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.KafkaClients;
@@ -17,8 +18,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -60,6 +63,8 @@ public final class ExecutorConsumer implements AutoCloseable {
 
     private static final Duration RESTART_BACKOFF = Duration.ofSeconds(1);
 
+    private static final Duration INITIAL_COMMIT_TIMEOUT = Duration.ofSeconds(10);
+
     /**
      * A full partition may exceed its budget by one fetch, and the client buffers another. A larger batch is still
      * fetched whole.
@@ -84,12 +89,14 @@ public final class ExecutorConsumer implements AutoCloseable {
     private final ConsumerHealth state = new ConsumerHealth();
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final Thread thread = Daemons.thread("tailrace-executor-intake", this::run);
-    private final InitialOffsetCommitter initialOffsets = new InitialOffsetCommitter();
+    private final Queue<CommitRequest> initialOffsets = new ConcurrentLinkedQueue<>();
 
     private long nextCommit = System.nanoTime();
     private final Duration heartbeatTimeout;
     private double heartbeats;
     private long lastContactNanos = System.nanoTime();
+
+    private record CommitRequest(Map<TopicPartition, OffsetAndMetadata> offsets, CompletableFuture<Void> done) {}
 
     /** Does nothing until {@link #start}. */
     public ExecutorConsumer(TailraceConfig config, ConsumerSpec spec, KeyedWorkerPool queues, ExecutorMetrics metrics) {
@@ -128,12 +135,21 @@ public final class ExecutorConsumer implements AutoCloseable {
     }
 
     /**
-     * Commits offsets for partitions that the group does not consume yet, and waits for the result.
+     * Commits offsets for partitions that the group does not consume yet, and waits for the result. The consumer thread does
+     * it, because Kafka lets only a member commit for an active group.
      *
      * @throws KafkaException if the commit failed or its result is unknown; the caller may retry
      */
     public void commitInitialOffsets(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        initialOffsets.commit(offsets);
+        CommitRequest request = new CommitRequest(Map.copyOf(offsets), new CompletableFuture<>());
+        initialOffsets.add(request);
+        try {
+            AdminCalls.await(request.done().orTimeout(INITIAL_COMMIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (KafkaException e) {
+            // Withdraw the request: a late commit could rewind another member's progress.
+            initialOffsets.remove(request);
+            throw new KafkaException("could not commit the initial offsets of " + offsets.keySet(), e);
+        }
     }
 
     public void start() {
@@ -151,7 +167,6 @@ public final class ExecutorConsumer implements AutoCloseable {
     @Override
     public void close() {
         stopping.countDown();
-
         try {
             thread.join(KAFKA_CALL_TIMEOUT.multipliedBy(3).toMillis());
         } catch (InterruptedException e) {
@@ -189,18 +204,17 @@ public final class ExecutorConsumer implements AutoCloseable {
                 }
             } catch (InvalidOffsetException | StartRefused gone) {
                 // Offsets or records were lost after startup. The next start reports the loss and its fix.
-
                 state.setState(State.FAILED, String.valueOf(gone.getMessage()));
                 return;
             } catch (KafkaException e) {
                 // A new consumer resumes from the committed offsets.
                 state.setState(State.WAITING, KafkaErrors.describe(e, config.kafka(), "Read"));
                 metrics.intakeRestarted();
-                backOff(RESTART_BACKOFF);
+                backOff();
             } catch (RuntimeException bug) {
                 LOG.error("Unexpected error in the executor consumer; restarting it", bug);
                 metrics.intakeRestarted();
-                backOff(RESTART_BACKOFF);
+                backOff();
             }
         }
     }
@@ -236,7 +250,7 @@ public final class ExecutorConsumer implements AutoCloseable {
             partitions.advanceTo(skippedTo);
             return;
         }
-        initialOffsets.commitPending(consumer, KAFKA_CALL_TIMEOUT);
+        commitRequestedOffsets(consumer);
         partitions.activate();
         for (TopicPartition partition : records.partitions()) {
             enqueue(partitions.get(partition), records.records(partition));
@@ -253,15 +267,24 @@ public final class ExecutorConsumer implements AutoCloseable {
         }
     }
 
+    private void commitRequestedOffsets(KafkaConsumer<byte[], byte[]> consumer) {
+        for (CommitRequest request = initialOffsets.poll(); request != null; request = initialOffsets.poll()) {
+            try {
+                consumer.commitSync(request.offsets(), KAFKA_CALL_TIMEOUT);
+                request.done().complete(null);
+            } catch (KafkaException e) {
+                request.done().completeExceptionally(e);
+            }
+        }
+    }
+
     /**
      * A member without partitions is also ready. Missing heartbeat responses are the only sign that the broker is
      * unreachable.
      */
     private void updateHealthAndMetrics(KafkaConsumer<byte[], byte[]> consumer, AssignedPartitions partitions) {
         metrics.oldestUnfinishedNanos(partitions.activeAssignments().stream()
-                .map(PartitionAssignment::oldestUnsettledNanos)
-                .filter(OptionalLong::isPresent)
-                .mapToLong(OptionalLong::getAsLong)
+                .flatMapToLong(assignment -> assignment.oldestUnsettledNanos().stream())
                 .min());
         // Count responses: Kafka's last-heartbeat metric only shows when a request was sent.
         double responses = consumer.metrics().entrySet().stream()
@@ -295,21 +318,17 @@ public final class ExecutorConsumer implements AutoCloseable {
                     due.add(row);
                 }
             } catch (DueRecordDecoder.MalformedRecordException error) {
-                skipMalformed(assignment, record, error);
+                if (assignment.offsetTracker().skip(record.offset())) {
+                    LOG.error(
+                            "Skipping malformed record {}@{} (Kafka partition@offset); no handler runs for it: {}",
+                            assignment.partition(),
+                            record.offset(),
+                            error.getMessage());
+                    metrics.recordUnreadable();
+                }
             }
         }
         queues.submit(assignment, due);
-    }
-
-    private void skipMalformed(PartitionAssignment assignment, ConsumerRecord<byte[], byte[]> record, Exception error) {
-        if (assignment.offsetTracker().skip(record.offset())) {
-            LOG.error(
-                    "Skipping malformed record {}@{} (Kafka partition@offset); no handler runs for it: {}",
-                    assignment.partition(),
-                    record.offset(),
-                    error.getMessage());
-            metrics.recordUnreadable();
-        }
     }
 
     /** Pauses full partitions, or all partitions while the database is down, and resumes those that have room. */
@@ -338,9 +357,9 @@ public final class ExecutorConsumer implements AutoCloseable {
         return stopping.getCount() == 0;
     }
 
-    private void backOff(Duration wait) {
+    private void backOff() {
         try {
-            stopping.await(wait.toMillis(), TimeUnit.MILLISECONDS);
+            stopping.await(RESTART_BACKOFF.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyQueue {
 
-    private final Id id;
+    final Id id;
     private final KeyedWorkerPool owner;
     private final ArrayDeque<RowTask> tasks = new ArrayDeque<>();
     private volatile @Nullable RowTask current;
@@ -27,20 +27,11 @@ public final class KeyQueue {
     final List<KeyQueue> borrowed = new ArrayList<>();
 
     /** Identifies a queue by partition assignment and {@link DueRecord#queueKey}. */
-    record Id(PartitionAssignment assignment, Object queueKey) {
-
-        static Id of(RowTask task) {
-            return new Id(task.assignment(), task.record().queueKey());
-        }
-    }
+    record Id(PartitionAssignment assignment, Object queueKey) {}
 
     KeyQueue(Id id, KeyedWorkerPool owner) {
         this.id = id;
         this.owner = owner;
-    }
-
-    Id id() {
-        return id;
     }
 
     boolean isEmpty() {
@@ -49,6 +40,17 @@ public final class KeyQueue {
 
     void putLast(RowTask task) {
         tasks.addLast(task);
+    }
+
+    /** Inserts at the front, or directly after the head if a worker is running it. */
+    void putFirst(RowTask task) {
+        if (current == null) {
+            tasks.addFirst(task);
+        } else {
+            RowTask head = tasks.removeFirst();
+            tasks.addFirst(task);
+            tasks.addFirst(head);
+        }
     }
 
     /** Marks the queue as taken by a worker and returns its head. */
@@ -60,7 +62,12 @@ public final class KeyQueue {
 
     /** Removes the finished rows and marks the queue as no longer taken. */
     void release(Set<RowTask> finished) {
-        remove(finished);
+        // Avoids scanning a long queue in the usual case that only the head finished.
+        if (finished.size() == 1 && finished.contains(tasks.getFirst())) {
+            tasks.removeFirst();
+        } else if (!finished.isEmpty()) {
+            tasks.removeIf(finished::contains);
+        }
         current = null;
     }
 
@@ -102,30 +109,5 @@ public final class KeyQueue {
     /** Whether another row may start. False after revocation, during a database outage and on shutdown. */
     public boolean canContinue() {
         return owner.canContinue(assignment());
-    }
-
-    /** Avoids scanning a long queue in the usual case that only the head finished. */
-    private void remove(Set<RowTask> finished) {
-        if (finished.size() == 1 && finished.contains(tasks.getFirst())) {
-            tasks.removeFirst();
-        } else if (!finished.isEmpty()) {
-            tasks.removeIf(finished::contains);
-        }
-    }
-
-    /** Inserts at the front, or directly after the head if a worker is running it. */
-    void putFirst(RowTask task) {
-        if (current == null) {
-            tasks.addFirst(task);
-        } else {
-            RowTask head = tasks.removeFirst();
-            tasks.addFirst(task);
-            tasks.addFirst(head);
-        }
-    }
-
-    @Override
-    public String toString() {
-        return id.toString();
     }
 }

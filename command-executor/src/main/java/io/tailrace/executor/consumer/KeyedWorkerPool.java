@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A worker pool that runs the rows of one ordering key in order, and different keys in parallel.
  *
- * <p>There is a queue per partition, source and key, and one for each unkeyed row. One worker at a time has a queue.
+ * <p>There is a queue per partition and key, and one for each unkeyed row. One worker at a time has a queue.
  * Thread-safe: a single lock guards all state and is never held while a row runs.
  */
 public final class KeyedWorkerPool implements AutoCloseable {
@@ -49,18 +49,13 @@ public final class KeyedWorkerPool implements AutoCloseable {
     private boolean paused;
     private boolean stopped;
 
-    /**
-     * Accepts rows at once, but runs none until {@link #start}.
-     *
-     * @param workerCount the number of worker threads
-     */
+    /** Accepts rows at once, but runs none until {@link #start}. */
     public KeyedWorkerPool(int workerCount) {
         this(workerCount, ISOLATION_TIMEOUT);
     }
 
     KeyedWorkerPool(int workerCount, Duration isolationTimeout) {
         this.isolationTimeout = isolationTimeout;
-
         for (int i = 1; i <= workerCount; i++) {
             workers.add(Daemons.thread("tailrace-executor-worker-" + i, this::runWorker));
         }
@@ -82,28 +77,31 @@ public final class KeyedWorkerPool implements AutoCloseable {
                 assignment.unsharedRows--;
                 task.runAlone();
             }
-            add(task, false);
+            queueOf(task).putLast(task);
         }
         notify();
     }
 
     /** Drops the queued rows of these partitions. Running rows finish, but their offsets are not committed. */
     void revoke(Collection<PartitionAssignment> assignments) {
-        List<RowTask> tasksToCleanUp;
+        List<RowTask> dropped;
         synchronized (this) {
             assignments.forEach(PartitionAssignment::revoke);
-            tasksToCleanUp = tasksToCleanUp(queue -> queue.assignment().isRevoked());
-            queues.values().removeIf(queue -> queue.assignment().isRevoked());
-            readyQueues.removeRevoked();
+            dropped = dropInactiveQueues();
         }
-        notifyDropped(tasksToCleanUp);
+        notifyDropped(dropped);
     }
 
-    private List<RowTask> tasksToCleanUp(Predicate<KeyQueue> isDropped) {
-        return queues.values().stream()
+    /** Returns the dropped tasks that need a cleanup. */
+    private List<RowTask> dropInactiveQueues() {
+        Predicate<KeyQueue> isDropped = queue -> !isActive(queue.assignment());
+        List<RowTask> dropped = queues.values().stream()
                 .filter(isDropped)
                 .flatMap(KeyQueue::tasksWithAttachment)
                 .toList();
+        queues.values().removeIf(isDropped);
+        readyQueues.removeIf(isDropped);
+        return dropped;
     }
 
     private void notifyDropped(List<RowTask> tasks) {
@@ -125,12 +123,12 @@ public final class KeyedWorkerPool implements AutoCloseable {
      * previous owner. Call before submitting its records.
      */
     synchronized void startIsolation(PartitionAssignment assignment) {
-        assignment.suspects(workers.size());
+        assignment.suspects = workers.size();
         assignment.unsharedRows = UNSHARED_AFTER_CRASH;
     }
 
     private synchronized void endIsolation(PartitionAssignment assignment) {
-        assignment.suspects(0);
+        assignment.suspects = 0;
         readyQueues.endIsolation(assignment);
         notify();
     }
@@ -155,15 +153,13 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     /** Drops all queued rows without settling their offsets. Does not wait for running rows. */
     public void stop() {
-        List<RowTask> tasksToCleanUp;
+        List<RowTask> dropped;
         synchronized (this) {
             stopped = true;
-            tasksToCleanUp = tasksToCleanUp(queue -> true);
-            readyQueues.clear();
-            queues.clear();
+            dropped = dropInactiveQueues();
             notifyAll();
         }
-        notifyDropped(tasksToCleanUp);
+        notifyDropped(dropped);
     }
 
     /** Waits for the workers to exit after {@link #stop}. Returns false if rows are still running at the timeout. */
@@ -184,24 +180,19 @@ public final class KeyedWorkerPool implements AutoCloseable {
     synchronized void resubmit(RowTask task) {
         if (isActive(task.assignment())) {
             // Use a new task: the old one may not have been removed from the queue yet.
-            add(new RowTask(task.record(), task.assignment(), this), true);
+            queueOf(task).putFirst(new RowTask(task.record(), task.assignment(), this));
             notify();
         }
     }
 
-    private void add(RowTask task, boolean first) {
-        KeyQueue.Id id = KeyQueue.Id.of(task);
-        KeyQueue queue = queues.get(id);
-        if (queue == null) {
-            queue = new KeyQueue(id, this);
-            queues.put(id, queue);
-            readyQueues.add(queue);
-        }
-        if (first) {
-            queue.putFirst(task);
-        } else {
-            queue.putLast(task);
-        }
+    /** A new queue is ready at once, so the caller must add a task before it releases the lock. */
+    private KeyQueue queueOf(RowTask task) {
+        return queues.computeIfAbsent(
+                new KeyQueue.Id(task.assignment(), task.record().queueKey()), id -> {
+                    KeyQueue queue = new KeyQueue(id, this);
+                    readyQueues.add(queue);
+                    return queue;
+                });
     }
 
     synchronized boolean canContinue(PartitionAssignment assignment) {
@@ -287,8 +278,9 @@ public final class KeyedWorkerPool implements AutoCloseable {
         KeyQueue queue = Objects.requireNonNull(readyQueues.poll());
         PartitionAssignment assignment = queue.assignment();
         boolean suspect = readyQueues.isSuspect(queue);
-        queue.acquire().setSuspect(suspect);
-        if (suspect && assignment.markSuspectStarted()) {
+        queue.acquire().suspect = suspect;
+        if (suspect && !assignment.suspectStarted) {
+            assignment.suspectStarted = true;
             // The timeout starts with the first suspect, which may have waited for those of other partitions.
             timer.schedule(() -> endIsolation(assignment), isolationTimeout.toMillis(), TimeUnit.MILLISECONDS);
         }
@@ -301,14 +293,19 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     private synchronized void onRunFinished(KeyQueue queue, RowTask head) {
         running--;
-        if (readyQueues.release(queue) && head.hasRunAsSuspect()) {
-            onSuspectSurvived(queue.assignment());
+        PartitionAssignment assignment = queue.assignment();
+        // A suspect counts only after it has returned, so that the partition's other rows never run beside it.
+        if (readyQueues.release(queue) && head.ranAsSuspect && assignment.suspects > 0) {
+            assignment.suspects--;
+            if (assignment.suspects == 0) {
+                endIsolation(assignment);
+            }
         }
     }
 
     private void requeue(KeyQueue queue, Duration wait) {
         if (queue.isEmpty()) {
-            queues.remove(queue.id());
+            queues.remove(queue.id);
         } else if (wait.isZero()) {
             readyQueues.add(queue);
         } else {
@@ -318,15 +315,6 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     private boolean isActive(PartitionAssignment assignment) {
         return !stopped && !assignment.isRevoked();
-    }
-
-    /** Counts a suspect only after it has returned, so that the partition's other rows never run beside it. */
-    private void onSuspectSurvived(PartitionAssignment assignment) {
-        if (assignment.suspects() == 1) {
-            endIsolation(assignment);
-        } else if (assignment.suspects() > 1) {
-            assignment.suspects(assignment.suspects() - 1);
-        }
     }
 
     private synchronized void markReady(KeyQueue queue) {

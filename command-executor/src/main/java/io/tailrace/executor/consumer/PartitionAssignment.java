@@ -1,7 +1,7 @@
 package io.tailrace.executor.consumer;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
@@ -9,7 +9,7 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * The state of one partition while it is assigned to this consumer.
  *
- * <p>A reassigned partition gets a new instance, so tasks of the old assignment cannot advance its offset. The suspect
+ * <p>A reassigned partition gets a new instance, so tasks of the old assignment cannot advance its offset. The package-private
  * fields are guarded by the lock of {@link KeyedWorkerPool}.
  */
 final class PartitionAssignment {
@@ -20,11 +20,14 @@ final class PartitionAssignment {
     private final OffsetTracker offsetTracker;
 
     /** Poll times, oldest first, for the age of the oldest unsettled record. Consumer thread only. */
-    private final Deque<PolledBatch> batches = new ArrayDeque<>();
+    private final List<PolledBatch> batches = new ArrayList<>();
 
     private volatile boolean revoked;
-    private int suspects;
-    private boolean suspectStarted;
+
+    /** How many more rows run in isolation because they may have crashed the previous owner. */
+    int suspects;
+
+    boolean suspectStarted;
 
     /** How many more submitted rows are excluded from shared transactions. */
     int unsharedRows;
@@ -50,36 +53,17 @@ final class PartitionAssignment {
         revoked = true;
     }
 
-    /** Returns how many more rows run in isolation because they may have crashed the previous owner. */
-    int suspects() {
-        return suspects;
-    }
-
-    void suspects(int rows) {
-        suspects = rows;
-    }
-
-    /** Records that a crash suspect starts, and returns true for the first one. */
-    boolean markSuspectStarted() {
-        boolean first = !suspectStarted;
-        suspectStarted = true;
-        return first;
-    }
-
     /**
      * Records the time of a poll that starts at this offset. Keeps about one entry per second, since a row may run for
      * days.
      */
     void recordPoll(long offset) {
         long now = System.nanoTime();
-        PolledBatch last = batches.pollLast();
-        if (last != null) {
-            PolledBatch previous = batches.peekLast();
-            if (previous == null || now - previous.nanos >= SAMPLE_INTERVAL_NANOS) {
-                batches.addLast(last);
-            }
+        int size = batches.size();
+        if (size >= 2 && now - batches.get(size - 2).nanos < SAMPLE_INTERVAL_NANOS) {
+            batches.remove(size - 1);
         }
-        batches.addLast(new PolledBatch(offset, now));
+        batches.add(new PolledBatch(offset, now));
     }
 
     int batchCount() {
@@ -93,17 +77,12 @@ final class PartitionAssignment {
             return OptionalLong.empty();
         }
         long position = offsetTracker.commitOffset();
-        PolledBatch oldest = batches.pollFirst();
-        for (PolledBatch next = batches.peekFirst();
-                next != null && next.offset <= position;
-                next = batches.peekFirst()) {
-            oldest = batches.pollFirst();
+        int oldest = 0;
+        while (oldest + 1 < batches.size() && batches.get(oldest + 1).offset <= position) {
+            oldest++;
         }
-        if (oldest == null) {
-            return OptionalLong.empty();
-        }
-        batches.addFirst(oldest);
-        return OptionalLong.of(oldest.nanos);
+        batches.subList(0, oldest).clear();
+        return batches.isEmpty() ? OptionalLong.empty() : OptionalLong.of(batches.get(0).nanos);
     }
 
     private record PolledBatch(long offset, long nanos) {}

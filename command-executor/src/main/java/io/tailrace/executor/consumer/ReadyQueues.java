@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,7 @@ final class ReadyQueues {
     private @Nullable PartitionAssignment lastSuspected;
 
     void add(KeyQueue queue) {
-        (queue.assignment().suspects() > 0 ? suspects : ready).addLast(queue);
+        (queue.assignment().suspects > 0 ? suspects : ready).addLast(queue);
     }
 
     /** Removes and returns the next queue, or null if none may run now. */
@@ -78,13 +79,8 @@ final class ReadyQueues {
         ready.addAll(cleared);
     }
 
-    void removeRevoked() {
-        ready.removeIf(each -> each.assignment().isRevoked());
-        suspects.removeIf(each -> each.assignment().isRevoked());
-    }
-
-    void clear() {
-        ready.clear();
-        suspects.clear();
+    void removeIf(Predicate<KeyQueue> isDropped) {
+        ready.removeIf(isDropped);
+        suspects.removeIf(isDropped);
     }
 }

@@ -1,6 +1,6 @@
 package io.tailrace.executor.consumer;
 
-import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,17 +11,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RowTask {
 
-    /** State that a {@link QueueProcessor} keeps between runs of a task. Each implementation uses a single attachment class. */
-    public interface Attachment {}
-
     private final DueRecord record;
     private final PartitionAssignment assignment;
     private final KeyedWorkerPool queues;
-    private @Nullable Attachment attachment;
+    private @Nullable Object attachment;
     private int backoffs;
     private boolean alone;
-    private boolean suspect;
-    private boolean ranAsSuspect;
+    boolean suspect;
+    boolean ranAsSuspect;
 
     RowTask(DueRecord record, PartitionAssignment assignment, KeyedWorkerPool queues) {
         this.record = record;
@@ -33,15 +30,15 @@ public final class RowTask {
         return record;
     }
 
-    public <M extends Attachment> Optional<M> attachment(Class<M> type) {
-        return Optional.ofNullable(attachment).map(type::cast);
+    /** The state that the {@link QueueProcessor} keeps between runs of this task, created on first use. */
+    public <T> T attachment(Class<T> type, Supplier<T> initial) {
+        if (attachment == null) {
+            attachment = initial.get();
+        }
+        return type.cast(attachment);
     }
 
-    public void attachment(Attachment value) {
-        this.attachment = value;
-    }
-
-    boolean hasAttachment() {
+    public boolean hasAttachment() {
         return attachment != null;
     }
 
@@ -82,17 +79,9 @@ public final class RowTask {
         return suspect;
     }
 
-    void setSuspect(boolean value) {
-        this.suspect = value;
-    }
-
     /** Records that this suspect's handler runs. Isolation ends once enough suspects have run without a crash. */
     public void markSuspectRun() {
         ranAsSuspect = true;
-    }
-
-    boolean hasRunAsSuspect() {
-        return ranAsSuspect;
     }
 
     /** Whether the partition is known to be revoked. The broker may have reassigned it earlier. */

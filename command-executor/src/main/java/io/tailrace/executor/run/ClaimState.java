@@ -6,7 +6,7 @@ import io.tailrace.executor.consumer.RowTask;
 import org.jspecify.annotations.Nullable;
 
 /** The in-memory state of a row between two of its claims. A crash loses it, and the row runs again. One worker uses it at a time. */
-final class ClaimState implements RowTask.Attachment {
+final class ClaimState {
 
     /** Consecutive serialization failures, deadlocks and outages. */
     int conflicts;
@@ -27,8 +27,6 @@ final class ClaimState implements RowTask.Attachment {
     ClaimedRow.@Nullable Progress beforeFailure;
 
     static ClaimState of(RowTask task) {
-        ClaimState state = task.attachment(ClaimState.class).orElseGet(ClaimState::new);
-        task.attachment(state);
-        return state;
+        return task.attachment(ClaimState.class, ClaimState::new);
     }
 }

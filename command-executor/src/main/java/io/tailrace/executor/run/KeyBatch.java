@@ -41,7 +41,7 @@ final class KeyBatch {
         if (!queue.head().isSuspect()) {
             // A row that was claimed before starts a batch of its own.
             queue.following(MAX_ROWS - 1).stream()
-                    .takeWhile(task -> task.attachment(ClaimState.class).isEmpty())
+                    .takeWhile(task -> !task.hasAttachment())
                     .forEach(rows::add);
         }
     }

@@ -64,7 +64,7 @@ class KeyedWorkerPoolTest {
                 Bytes.utf8(id.toString()),
                 null,
                 Headers.empty(),
-                DueRecord.Arrival.DIRECT,
+                false,
                 new ClaimRequest(id, "ns/db", null, new Place(1, offset), 0, OptionalLong.empty(), false));
     }
 

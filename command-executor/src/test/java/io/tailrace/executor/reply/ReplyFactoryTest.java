@@ -146,7 +146,7 @@ class ReplyFactoryTest {
                 Bytes.utf8("o-1"),
                 payload == null ? null : Bytes.utf8(payload),
                 headers,
-                DueRecord.Arrival.REDELIVERED,
+                true,
                 new ClaimRequest(ID, "ns/shop", "o-1", place, revision, OptionalLong.empty(), false));
     }
 

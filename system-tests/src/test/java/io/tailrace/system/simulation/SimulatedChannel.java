@@ -83,7 +83,7 @@ record SimulatedChannel(String name, RowTable table, String source) {
                 Objects.requireNonNullElse(record.key(), Bytes.utf8("")),
                 record.value(),
                 isSubscription() ? headers.with(HeaderName.PAYLOAD, "inline") : headers,
-                redelivered ? DueRecord.Arrival.REDELIVERED : DueRecord.Arrival.DIRECT,
+                redelivered,
                 row);
     }
 
