@@ -134,7 +134,7 @@ public final class ReplySender implements AutoCloseable {
         if (failure instanceof RecordTooLargeException && reply.value() != null) {
             // An oversized payload must not block its key. Omit it: the row still has it.
             Headers headers = reply.headers().with(HeaderName.PAYLOAD, "omitted");
-            produce(task, new ExecutorReply(reply.kind(), reply.key(), null, headers, reply.peer()), onAcknowledged);
+            produce(task, new ExecutorReply(reply.key(), null, headers, reply.peer()), onAcknowledged);
             return;
         }
         metrics.recordFailedReply();

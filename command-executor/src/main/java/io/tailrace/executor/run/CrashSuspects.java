@@ -8,7 +8,7 @@ import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.RowTask;
-import io.tailrace.executor.reply.ReplyFactory;
+import io.tailrace.executor.reply.ExecutorReply;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -28,7 +28,7 @@ record CrashSuspects(DataSource pool, RowTable table, ExecutorConfig config) {
 
     private static final Logger LOG = LoggerFactory.getLogger(CrashSuspects.class);
 
-    private static final String WORKER_DIED_ERROR = ReplyFactory.formatLastError(FailurePolicy.WORKER_DIED);
+    private static final String WORKER_DIED_ERROR = ExecutorReply.formatLastError(FailurePolicy.WORKER_DIED);
 
     /** Claims a row. Its provisional failure, if any, is removed in the same transaction. */
     Claim claim(Connection connection, RowTask task) throws SQLException {

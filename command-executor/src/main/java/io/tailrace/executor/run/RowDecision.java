@@ -6,7 +6,7 @@ import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
-import io.tailrace.executor.reply.ReplyFactory;
+import io.tailrace.executor.reply.ExecutorReply;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,7 @@ sealed interface RowDecision {
     /** The error as the column {@code last_error} stores it. */
     default @Nullable String lastError() {
         ErrorDetails errorDetails = errorDetails();
-        return errorDetails == null ? null : ReplyFactory.formatLastError(errorDetails);
+        return errorDetails == null ? null : ExecutorReply.formatLastError(errorDetails);
     }
 
     /**

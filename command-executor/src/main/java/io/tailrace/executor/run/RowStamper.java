@@ -15,7 +15,6 @@ import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.reply.ExecutorReply;
-import io.tailrace.executor.reply.ReplyFactory;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.run.RowResult.Commit;
 import io.tailrace.executor.scrub.RowScrubber;
@@ -100,7 +99,7 @@ final class RowStamper {
         }
         if (decision instanceof RowDecision.Forward to) {
             connection.rollback();
-            return reply(task, ReplyFactory.forwarded(task.record(), to.partition(), to.forwardedBy()));
+            return reply(task, ExecutorReply.forwarded(task.record(), to.partition(), to.forwardedBy()));
         }
         ClaimedRow row = claim.requireRow();
         boolean stopsKey = row.orderingKey() != null && config.haltsKey(row.name());
@@ -108,10 +107,10 @@ final class RowStamper {
         RowResult result;
         if (decision instanceof RowDecision.MarkDead markDead) {
             ExecutorReply reply =
-                    ReplyFactory.dead(task.record(), row, stamp, markDead.reason(), markDead.errorDetails());
+                    ExecutorReply.dead(task.record(), row, stamp, markDead.reason(), markDead.errorDetails());
             result = commit(connection, Map.of(task, stopsKey ? reply.withStopsKey() : reply), Map.of());
         } else {
-            ExecutorReply reply = ReplyFactory.waiting(task.record(), row, stamp, decision.errorDetails());
+            ExecutorReply reply = ExecutorReply.waiting(task.record(), row, stamp, decision.errorDetails());
             result = commitWaiting(connection, batch, claim, stamp.place(), reply);
         }
         log.stamped(row, stamp, decision, stopsKey);
@@ -151,7 +150,7 @@ final class RowStamper {
             case GONE -> {
                 connection.rollback();
                 log.rowGone(task, claim);
-                yield reply(task, ReplyFactory.rowGone(task.record(), claim));
+                yield reply(task, ExecutorReply.rowGone(task.record(), claim));
             }
             case SETTLED -> alreadyDone(connection, task, claim);
             case REPEAT, DEAD -> repeatReply(connection, batch, claim);
@@ -175,7 +174,7 @@ final class RowStamper {
             return RowResult.retryAfter(Duration.ofMillis(Math.max(1, claim.waitMillis())));
         }
         log.count(claim.name(), Outcome.EARLY);
-        ExecutorReply reply = ReplyFactory.early(task.record(), claim.requireRow(), claim.waitMillis());
+        ExecutorReply reply = ExecutorReply.early(task.record(), claim.requireRow(), claim.waitMillis());
         return RowResult.finished(task, () -> replies.send(task, reply, asOfNanos));
     }
 
@@ -200,18 +199,18 @@ final class RowStamper {
         if (row.isDead()) {
             // The row decides: the configuration may have changed, or an operator has skipped the row.
             boolean stopsKey = table.stopsKey(connection, task.record().row());
-            ExecutorReply dead = ReplyFactory.fromStoredState(task.record(), claim);
+            ExecutorReply dead = ExecutorReply.fromStoredState(task.record(), claim);
             ExecutorReply reply = stopsKey ? dead.withStopsKey() : dead;
             long asOfNanos = System.nanoTime();
             connection.rollback();
             return RowResult.finished(task, () -> replies.send(task, reply, asOfNanos));
         }
-        if (ReplyFactory.wasRescheduled(task.record(), row)) {
+        if (ExecutorReply.wasRescheduled(task.record(), row)) {
             // The command was rescheduled, and the router has a later record of it.
             connection.rollback();
-            return replyIfDispatched(task, () -> ReplyFactory.rescheduled(task.record()));
+            return replyIfDispatched(task, () -> ExecutorReply.rescheduled(task.record()));
         }
-        ExecutorReply reply = withKeyPolicy(ReplyFactory.fromStoredState(task.record(), claim), row.name());
+        ExecutorReply reply = withKeyPolicy(ExecutorReply.fromStoredState(task.record(), claim), row.name());
         return commitWaiting(connection, batch, claim, placeOf(task, claim), reply);
     }
 
@@ -252,7 +251,7 @@ final class RowStamper {
             Stamp stamp = stamps.get(record.row().id());
             if (stamp != null) {
                 repliesByTask.put(
-                        task, withKeyPolicy(ReplyFactory.blocked(record, null, stamp, blocker), record.name()));
+                        task, withKeyPolicy(ExecutorReply.blocked(record, null, stamp, blocker), record.name()));
             }
         }
         return repliesByTask;
@@ -277,7 +276,7 @@ final class RowStamper {
     }
 
     private RowResult done(RowTask task, Claim claim) {
-        return replyIfDispatched(task, () -> ReplyFactory.done(task.record(), claim.requireRow()));
+        return replyIfDispatched(task, () -> ExecutorReply.done(task.record(), claim.requireRow()));
     }
 
     /** The router awaits a reply only for a row that it dispatched from a lane. */

@@ -11,7 +11,6 @@ import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.DueRecord;
 import io.tailrace.executor.reply.ExecutorReply;
-import io.tailrace.executor.reply.ReplyFactory;
 import io.tailrace.operations.upkeep.InFlightRows;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import io.tailrace.system.simulation.SimulationStep.Execute.End;
@@ -148,7 +147,7 @@ final class SimulatedExecutor {
             }
             case GONE -> {
                 connection.rollback();
-                return finished(head, ReplyFactory.rowGone(head, claim));
+                return finished(head, ExecutorReply.rowGone(head, claim));
             }
             case SETTLED -> {
                 connection.commit();
@@ -158,7 +157,7 @@ final class SimulatedExecutor {
                 connection.rollback();
                 return claim.waitMillis() < MAX_LOCAL_WAIT_MILLIS
                         ? Processed.RETRY_LATER
-                        : finished(head, ReplyFactory.early(head, claim.requireRow(), claim.waitMillis()));
+                        : finished(head, ExecutorReply.early(head, claim.requireRow(), claim.waitMillis()));
             }
             case REPEAT, DEAD -> {
                 return repeatReply(connection, head, laterRecords, claim);
@@ -190,15 +189,15 @@ final class SimulatedExecutor {
             return announceDead(
                     connection,
                     head,
-                    ReplyFactory.fromStoredState(head, claim),
+                    ExecutorReply.fromStoredState(head, claim),
                     row.progress().revision(),
                     stopsKey);
         }
-        if (ReplyFactory.wasRescheduled(head, row)) {
+        if (ExecutorReply.wasRescheduled(head, row)) {
             // The row was rescheduled in the meantime and has left its lane.
             connection.rollback();
             return head.isFromLane()
-                    ? finished(head, ReplyFactory.rescheduled(head))
+                    ? finished(head, ExecutorReply.rescheduled(head))
                     : new Processed(List.of(head), List.of());
         }
         Place place =
@@ -206,7 +205,7 @@ final class SimulatedExecutor {
         Processed followers = stampBlocked(
                 connection, place.packed(), laterRecords, head.row().id());
         connection.commit();
-        return merge(finished(head, ReplyFactory.fromStoredState(head, claim)), followers);
+        return merge(finished(head, ExecutorReply.fromStoredState(head, claim)), followers);
     }
 
     /** Rejects, pauses or runs a successfully claimed row. */
@@ -252,7 +251,7 @@ final class SimulatedExecutor {
             return markDead(connection, head, claim, 1, outcome == 'R' ? Reason.REJECTED : Reason.RETRIES_EXHAUSTED);
         }
         RetryTime until = RetryTime.after(RETRY.waitAfter(row.failures, 0.5));
-        Stamp stamp = table.stampWaiting(connection, claim, 1, until, ReplyFactory.formatLastError(FAILURE))
+        Stamp stamp = table.stampWaiting(connection, claim, 1, until, ExecutorReply.formatLastError(FAILURE))
                 .orElseThrow();
         return commitWaiting(connection, head, laterRecords, claim, stamp);
     }
@@ -266,7 +265,7 @@ final class SimulatedExecutor {
         return merge(
                 finished(
                         head,
-                        ReplyFactory.waiting(head, claim.requireRow(), stamp, stamp.attempts() > 0 ? FAILURE : null)),
+                        ExecutorReply.waiting(head, claim.requireRow(), stamp, stamp.attempts() > 0 ? FAILURE : null)),
                 followers);
     }
 
@@ -274,13 +273,13 @@ final class SimulatedExecutor {
             throws SQLException {
         boolean stopsKey = world.application().stopsKey(claim.requireRow().name());
         Stamp stamp = table.stampDead(
-                        connection, claim, attemptsUsed, reason, ReplyFactory.formatLastError(FAILURE), stopsKey)
+                        connection, claim, attemptsUsed, reason, ExecutorReply.formatLastError(FAILURE), stopsKey)
                 .orElseThrow();
         connection.commit();
         return announceDead(
                 connection,
                 head,
-                ReplyFactory.dead(head, claim.requireRow(), stamp, reason, FAILURE),
+                ExecutorReply.dead(head, claim.requireRow(), stamp, reason, FAILURE),
                 stamp.revision(),
                 stopsKey);
     }
@@ -312,7 +311,7 @@ final class SimulatedExecutor {
         return new Processed(
                 stamped,
                 stamped.stream()
-                        .map(each -> reply(ReplyFactory.blocked(
+                        .map(each -> reply(ExecutorReply.blocked(
                                 each,
                                 null,
                                 Objects.requireNonNull(stamps.get(each.row().id())),
@@ -322,7 +321,7 @@ final class SimulatedExecutor {
 
     private Processed done(DueRecord head, Claim claim) {
         return head.isFromLane()
-                ? finished(head, ReplyFactory.done(head, claim.requireRow()))
+                ? finished(head, ExecutorReply.done(head, claim.requireRow()))
                 : new Processed(List.of(head), List.of());
     }
 

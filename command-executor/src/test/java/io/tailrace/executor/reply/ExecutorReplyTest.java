@@ -24,7 +24,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class ReplyFactoryTest {
+class ExecutorReplyTest {
 
     private static final UUID ID = UUID.fromString("01a229d0-b4b3-79a0-b24f-b5e05ae5a289");
 
@@ -76,7 +76,7 @@ class ReplyFactoryTest {
         assertThat(reply.value()).isEqualTo(complete.value());
         assertThat(reply.headers().text("channel")).isEmpty();
         // The payload of a finished row is not read.
-        assertThat(ReplyFactory.done(requeued(null), row(null, null)).headers().text(HeaderName.PAYLOAD))
+        assertThat(ExecutorReply.done(requeued(null), row(null, null)).headers().text(HeaderName.PAYLOAD))
                 .contains("omitted");
     }
 
@@ -98,7 +98,7 @@ class ReplyFactoryTest {
                 0);
         ClaimedRow row = row("{\"n\": 1}", "{\"channel\":\"web\"}");
         Claim stamped = new Claim(query.row(), Claim.Verdict.REPEAT, row, 0, null, "", 7);
-        for (ExecutorReply reply : List.of(ReplyFactory.fromStoredState(query, stamped), dead(query, row))) {
+        for (ExecutorReply reply : List.of(ExecutorReply.fromStoredState(query, stamped), dead(query, row))) {
             Headers headers = reply.headers();
             assertThat(headers.text(HeaderName.CE_TYPE)).contains("ship");
             assertThat(headers.text(HeaderName.CE_TENANTID)).contains("acme");
@@ -108,22 +108,22 @@ class ReplyFactoryTest {
                     .containsExactly(new Headers.Entry("channel", Bytes.utf8("web")));
             assertThat(reply.value()).isEqualTo(row.payload());
         }
-        assertThat(ReplyFactory.done(query, row).headers().text(HeaderName.CE_TYPE))
+        assertThat(ExecutorReply.done(query, row).headers().text(HeaderName.CE_TYPE))
                 .contains("ship");
     }
 
     @Test
     void routerQueryAtRevisionZeroIsNotTreatedAsReschedule() {
         Headers none = Headers.builder().build();
-        assertThat(ReplyFactory.wasRescheduled(due(null, none, 0, new Place(0, 0)), row(null, null)))
+        assertThat(ExecutorReply.wasRescheduled(due(null, none, 0, new Place(0, 0)), row(null, null)))
                 .isFalse();
-        assertThat(ReplyFactory.wasRescheduled(due(null, none, 1, new Place(1, 4)), row(null, null)))
+        assertThat(ExecutorReply.wasRescheduled(due(null, none, 1, new Place(1, 4)), row(null, null)))
                 .isTrue();
     }
 
     private static ExecutorReply dead(DueRecord due, ClaimedRow row) {
         Stamp stamp = new Stamp(ID, 3, 1, new Place(1, 5), 0, null, 1L, 2L);
-        return ReplyFactory.dead(due, row, stamp, Reason.REJECTED, ErrorDetails.of("Failure", "no"));
+        return ExecutorReply.dead(due, row, stamp, Reason.REJECTED, ErrorDetails.of("Failure", "no"));
     }
 
     private static DueRecord requeued(@Nullable String payload) {
@@ -164,7 +164,7 @@ class ReplyFactoryTest {
     }
 
     private static ErrorDetails roundTrip(ErrorDetails errorDetails) {
-        return ReplyFactory.parseLastError(row(ReplyFactory.formatLastError(errorDetails)));
+        return ExecutorReply.parseLastError(row(ExecutorReply.formatLastError(errorDetails)));
     }
 
     private static ClaimedRow row(@Nullable String error) {
