@@ -64,7 +64,7 @@ public final class CommandTable extends RowTable {
         return true;
     }
 
-    @Override
+    /** Locks a completed or cancelled row, but not its key. Returns false for any other row. */
     public boolean lockIfFinished(Connection connection, ClaimRequest request) throws SQLException {
         String sql = "SELECT status IN ('COMPLETED', 'CANCELLED') FROM " + table + " WHERE id = ? FOR UPDATE";
         return Sql.isTrue(connection, sql, request.id());

@@ -27,9 +27,17 @@ final class ForbiddenSqlScanner {
     /** PostgreSQL treats every character beyond ASCII as a letter. */
     private static final String LETTER = "A-Za-z_\\P{ASCII}";
 
-    private static final Pattern WORD = Pattern.compile("[%1$s][%1$s0-9$]*".formatted(LETTER));
+    private static final Pattern WORD = Pattern.compile("(?![eE]')[%1$s][%1$s0-9$]*".formatted(LETTER));
 
-    private static final Pattern DOLLAR_QUOTE = Pattern.compile("\\$(?:[%1$s][%1$s0-9]*)?\\$".formatted(LETTER));
+    /** An escape string, a string, an identifier, a dollar quote. Possessive groups do not recurse, so any length is safe. */
+    private static final Pattern QUOTED_TEXT = Pattern.compile(
+            String.join(
+                    "|",
+                    "[eE]'(?:[^'\\\\]++|''|\\\\.?)*+'?",
+                    "'(?:[^']++|'')*+'?",
+                    "\"(?:[^\"]++|\"\")*+\"?",
+                    "(\\$(?:[%1$s][%1$s0-9]*)?\\$).*?(?:\\1|\\z)".formatted(LETTER)),
+            Pattern.DOTALL);
 
     private static final Pattern BLANK_OR_LINE_COMMENT = Pattern.compile("\\s+|--[^\\r\\n]*");
 
@@ -154,26 +162,10 @@ final class ForbiddenSqlScanner {
             skipBlockComments();
         } while (!read(BLANK_OR_LINE_COMMENT).isEmpty());
         String word = read(WORD).toUpperCase(Locale.ROOT);
-        if (word.equals("E") && sql.startsWith("'", position)) {
-            skipQuoted('\'', true);
-            return QUOTED;
-        }
         if (!word.isEmpty() || position == sql.length()) {
             return word;
         }
-        String delimiter = read(DOLLAR_QUOTE);
-        if (!delimiter.isEmpty()) {
-            int end = sql.indexOf(delimiter, position);
-            position = end < 0 ? sql.length() : end + delimiter.length();
-            return QUOTED;
-        }
-        char c = sql.charAt(position);
-        if (c == '\'' || c == '"') {
-            skipQuoted(c, false);
-            return QUOTED;
-        }
-        position++;
-        return String.valueOf(c);
+        return read(QUOTED_TEXT).isEmpty() ? String.valueOf(sql.charAt(position++)) : QUOTED;
     }
 
     /** Reads the match at the current position; empty if there is none. */
@@ -197,21 +189,5 @@ final class ForbiddenSqlScanner {
                 position++;
             }
         }
-    }
-
-    /** Skips a quoted string or identifier, including doubled quotes. */
-    private void skipQuoted(char quote, boolean backslashEscapes) {
-        for (position++; position < sql.length(); position++) {
-            char c = sql.charAt(position);
-            if (c == quote) {
-                position++;
-                if (position == sql.length() || sql.charAt(position) != quote) {
-                    return;
-                }
-            } else if (c == '\\' && backslashEscapes) {
-                position++;
-            }
-        }
-        position = sql.length();
     }
 }

@@ -46,7 +46,7 @@ public final class GuardedConnection implements AutoCloseable {
 
     /** Guards a connection that is in a transaction. */
     public GuardedConnection(Connection delegate) {
-        this.handlerConnection = proxy(Connection.class, new Guard(delegate, null));
+        this.handlerConnection = proxy(Connection.class, new Guard(delegate));
     }
 
     public Connection handlerConnection() {
@@ -68,11 +68,9 @@ public final class GuardedConnection implements AutoCloseable {
     private final class Guard implements InvocationHandler {
 
         private final Object delegate;
-        private final @Nullable Connection guarded;
 
-        private Guard(Object delegate, @Nullable Connection guarded) {
+        Guard(Object delegate) {
             this.delegate = delegate;
-            this.guarded = guarded;
         }
 
         @Override
@@ -87,45 +85,40 @@ public final class GuardedConnection implements AutoCloseable {
             if (delegate instanceof Connection) {
                 checkMethod(name, arguments);
             }
-            if (name.equals("getConnection") && guarded != null) {
-                return guarded;
+            if (name.equals("getConnection")) {
+                return handlerConnection;
             }
             if (arguments != null && arguments.length > 0 && arguments[0] instanceof String sql && takesSql(name)) {
                 checkSql(sql);
             }
-            Object result;
             try {
-                result = method.invoke(delegate, arguments);
+                return wrapResult(method.invoke(delegate, arguments));
             } catch (InvocationTargetException e) {
                 throw e.getCause() == null ? e : e.getCause();
             }
-            return wrapResult(proxy, result);
         }
 
-        private @Nullable Object wrapResult(Object proxy, @Nullable Object result) {
-            Connection connection = guarded != null ? guarded : (Connection) proxy;
+        private @Nullable Object wrapResult(@Nullable Object result) {
+
             if (result instanceof CallableStatement) {
-                return proxy(CallableStatement.class, new Guard(result, connection));
+                return proxy(CallableStatement.class, new Guard(result));
             }
             if (result instanceof PreparedStatement) {
-                return proxy(PreparedStatement.class, new Guard(result, connection));
+                return proxy(PreparedStatement.class, new Guard(result));
             }
             if (result instanceof Statement && delegate instanceof Connection) {
-                return proxy(Statement.class, new Guard(result, connection));
+                return proxy(Statement.class, new Guard(result));
             }
             if (result instanceof DatabaseMetaData) {
-                return proxy(DatabaseMetaData.class, new Guard(result, connection));
+                return proxy(DatabaseMetaData.class, new Guard(result));
             }
             return result;
         }
 
         private static void checkMethod(String method, Object @Nullable [] arguments) throws SQLException {
-            if (FORBIDDEN_METHODS.contains(method)) {
+            boolean toSavepoint = arguments != null && arguments.length == 1 && arguments[0] instanceof Savepoint;
+            if (FORBIDDEN_METHODS.contains(method) || (method.equals("rollback") && !toSavepoint)) {
                 throw transactionControlError(method + "()");
-            }
-            if (method.equals("rollback")
-                    && !(arguments != null && arguments.length == 1 && arguments[0] instanceof Savepoint)) {
-                throw transactionControlError("rollback()");
             }
         }
 

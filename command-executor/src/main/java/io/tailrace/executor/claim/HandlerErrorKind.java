@@ -1,12 +1,10 @@
 package io.tailrace.executor.claim;
 
+import io.tailrace.broker.FailureKinds;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import java.sql.SQLException;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLException;
@@ -103,13 +101,10 @@ public enum HandlerErrorKind {
     }
 
     static Optional<SQLException> findSqlCause(Throwable thrown, Predicate<SQLException> predicate) {
-        // Guard against cyclic cause chains.
-        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-        for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
-            if (cause instanceof SQLException sql && predicate.test(sql)) {
-                return Optional.of(sql);
-            }
-        }
-        return Optional.empty();
+        return FailureKinds.causes(thrown)
+                .filter(SQLException.class::isInstance)
+                .map(SQLException.class::cast)
+                .filter(predicate)
+                .findFirst();
     }
 }

@@ -121,11 +121,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     /** Whether a completed row may not be flushed yet. A worker that finds one must commit its row lock before the offset advances. */
     public abstract boolean allowsAsyncCommit();
 
-    /** Locks a completed or cancelled row, but not its key. Returns false for any other row. */
-    public boolean lockIfFinished(Connection connection, ClaimRequest request) throws SQLException {
-        throw new IllegalStateException("only commands commit asynchronously");
-    }
-
     /** Releases the claim's savepoint. If this returns false the claim is lost, and the caller must roll back. */
     public boolean releaseSavepoint(Connection connection) throws SQLException {
         return runUnlessClaimLost(connection, RELEASE);

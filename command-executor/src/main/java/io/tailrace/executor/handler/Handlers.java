@@ -43,12 +43,10 @@ public final class Handlers {
         this.transactions = builder.transactions;
     }
 
-    /** Returns an empty registry. */
     public static Handlers none() {
         return builder().build();
     }
 
-    /** Returns a registry of the given command handlers. */
     public static Handlers of(CommandHandler... handlers) {
         Builder builder = builder();
         for (CommandHandler handler : handlers) {
@@ -75,7 +73,6 @@ public final class Handlers {
         return builder;
     }
 
-    /** Returns an empty builder. */
     public static Builder builder() {
         return new Builder();
     }
@@ -125,12 +122,10 @@ public final class Handlers {
         return upcasters;
     }
 
-    /** Returns the application's payload codec, if one was set. */
     public Optional<PayloadCodec> payloadCodec() {
         return Optional.ofNullable(codec);
     }
 
-    /** Returns the application's transaction manager, if it provided one. */
     public Optional<Transactions> transactions() {
         return Optional.ofNullable(transactions);
     }
@@ -248,7 +243,6 @@ public final class Handlers {
             return this;
         }
 
-        /** Returns an immutable registry of everything added so far. */
         public Handlers build() {
             return new Handlers(this);
         }
@@ -266,7 +260,11 @@ public final class Handlers {
         }
 
         private void addVersioned(RowName name, Versions versions, CommandHandler handler) {
-            requireNoVersionSuffix(name, handler);
+            if (name.suffixVersion().isPresent()) {
+                throw new IllegalArgumentException(
+                        "%s declares versions() and the versioned name '%s'; remove the version from the name"
+                                .formatted(classOf(handler), name.text()));
+            }
             List<Ranged> registered = byBaseName.computeIfAbsent(name.text(), any -> new ArrayList<>());
             for (Ranged other : registered) {
                 if (other.versions().overlaps(versions)) {
@@ -294,14 +292,6 @@ public final class Handlers {
                 throw new IllegalArgumentException(
                         "%s declares the invalid name '%s': %s".formatted(classOf(owner), text, problem));
             });
-        }
-
-        private static void requireNoVersionSuffix(RowName name, Object owner) {
-            if (name.suffixVersion().isPresent()) {
-                throw new IllegalArgumentException(
-                        "%s declares versions() and the versioned name '%s'; remove the version from the name"
-                                .formatted(classOf(owner), name.text()));
-            }
         }
 
         private static IllegalArgumentException duplicateHandler(Object one, Object other, String name) {

@@ -20,12 +20,10 @@ public record Versions(int from, int to) {
         return new Versions(1, to);
     }
 
-    /** Returns the range with the given inclusive bounds. */
     public static Versions between(int from, int to) {
         return new Versions(from, to);
     }
 
-    /** Returns whether the version is in this range. */
     public boolean contains(int version) {
         return version >= from && version <= to;
     }

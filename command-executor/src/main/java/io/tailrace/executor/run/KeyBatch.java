@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.KeyQueue;
 import io.tailrace.executor.consumer.QueueProcessor;
@@ -85,7 +86,8 @@ final class KeyBatch {
     void flush(Connection connection, RowTable table) throws SQLException {
         RowTask task = unflushed;
         if (task != null) {
-            if (!table.lockIfFinished(connection, task.record().row())) {
+            // Only commands commit asynchronously.
+            if (!((CommandTable) table).lockIfFinished(connection, task.record().row())) {
                 throw new SQLException("a completed row is pending again: " + task.record());
             }
             connection.commit();
