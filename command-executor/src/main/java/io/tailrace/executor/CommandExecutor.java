@@ -25,7 +25,7 @@ import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.scrub.SecretScrubber;
-import io.tailrace.executor.webhook.Webhooks;
+import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -153,7 +153,7 @@ public final class CommandExecutor implements Part {
     private void open() {
         KafkaPropertiesValidator.requireValid(config.kafka());
 
-        handlers = Webhooks.addTo(handlers, config.executor().webhooks(), clock);
+        handlers = WebhookHandler.addTo(handlers, config.executor().webhooks(), clock);
         ExecutorChecks.requireConfigured(config, handlers);
 
         PeerDiscovery peers = workers.closeOnStop(new PeerDiscovery(config, handlers, workers.metrics));

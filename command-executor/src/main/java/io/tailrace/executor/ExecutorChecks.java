@@ -3,7 +3,7 @@ package io.tailrace.executor;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.webhook.Webhooks;
+import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,8 @@ public final class ExecutorChecks {
     public static List<Runnable> of(TailraceConfig config, Handlers handlers, Clock clock) {
         List<Runnable> checks = new ArrayList<>();
         new TreeMap<>(config.executor().webhooks())
-                .forEach((name, webhook) -> checks.add(() -> Webhooks.addTo(handlers, Map.of(name, webhook), clock)));
+                .forEach((name, webhook) ->
+                        checks.add(() -> WebhookHandler.addTo(handlers, Map.of(name, webhook), clock)));
         checks.add(() -> requireConfigured(config, handlers));
         return checks;
     }

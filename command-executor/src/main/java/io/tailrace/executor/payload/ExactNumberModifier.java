@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.type.ArrayType;
 import io.tailrace.executor.handler.PayloadCodec.Problem;
+import io.tailrace.executor.payload.Jackson2Codec.PayloadMismatchException;
 import java.io.IOException;
 
 /**

@@ -96,4 +96,14 @@ public class Jackson2Codec implements PayloadCodec {
         }
         return path;
     }
+
+    /** Thrown by Tailrace's own checks. The original message is the name of the {@link Problem}. */
+    static final class PayloadMismatchException extends MismatchedInputException {
+
+        private static final long serialVersionUID = 1L;
+
+        PayloadMismatchException(JsonParser parser, Problem problem, Class<?> expected) {
+            super(parser, problem.name(), expected);
+        }
+    }
 }

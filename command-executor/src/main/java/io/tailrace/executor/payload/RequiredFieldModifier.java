@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import io.tailrace.executor.handler.PayloadCodec.Problem;
+import io.tailrace.executor.payload.Jackson2Codec.PayloadMismatchException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,11 +1,14 @@
 package io.tailrace.executor.webhook;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.handler.ExternalContext;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.http.HttpResponse;
 import java.time.Clock;
 import java.time.Duration;
@@ -13,11 +16,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Executes a command by posting its payload to a webhook and mapping the HTTP status to a result. Thread-safe. */
-final class WebhookHandler implements ExternalHandler {
+public final class WebhookHandler implements ExternalHandler {
 
     /** Added to the request timeouts to allow for DNS resolution. A longer run is considered hung. */
     private static final Duration DNS_ALLOWANCE = Duration.ofSeconds(60);
@@ -28,11 +32,36 @@ final class WebhookHandler implements ExternalHandler {
     private final Clock clock;
     private final WebhookFailureTracker failures = new WebhookFailureTracker();
 
-    WebhookHandler(String name, WebhookConfig config, WebhookClient client, Clock clock) {
+    private WebhookHandler(String name, WebhookConfig config, WebhookClient client, Clock clock) {
         this.name = name;
         this.config = config;
         this.client = client;
         this.clock = clock;
+    }
+
+    /**
+     * Returns the given handlers plus one for each webhook.
+     *
+     * @param clock used for {@code Retry-After} dates and the age of failures
+     * @throws StartRefused if a name already has a handler, a header is invalid, or the JVM's HTTP client cannot be
+     *     configured
+     */
+    public static Handlers addTo(Handlers handlers, Map<String, WebhookConfig> webhooks, Clock clock) {
+        if (webhooks.isEmpty()) {
+            return handlers;
+        }
+        WebhookClient.configureHttpClient();
+        Handlers.Builder builder = handlers.toBuilder();
+        new TreeMap<>(webhooks).forEach((name, config) -> {
+            try {
+                WebhookClient client = new WebhookClient(config, InetAddress::getAllByName, null);
+                client.validateHeaders();
+                builder.add(new WebhookHandler(name, config, client, clock));
+            } catch (IllegalArgumentException e) {
+                throw new StartRefused("executor.webhooks.%s: %s".formatted(name, e.getMessage()));
+            }
+        });
+        return builder.build();
     }
 
     @Override
