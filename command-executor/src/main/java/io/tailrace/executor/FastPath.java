@@ -60,7 +60,6 @@ public final class FastPath implements AutoCloseable {
     private final OutboxReader outbox;
     private final PauseTable pauseTable;
     private final SingleRowRunner runner;
-    private final ChannelHandlers channelHandlers;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final FastPathMetrics metrics;
 
@@ -124,8 +123,8 @@ public final class FastPath implements AutoCloseable {
         this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
-        this.channelHandlers = new ChannelHandlers(subscription, handlers);
-        Channel channel = Channel.of(config, channelHandlers, clock, () -> 0.5);
+
+        Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
         this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
     }
@@ -160,26 +159,21 @@ public final class FastPath implements AutoCloseable {
                     connections,
                     connection -> new Snapshot(outbox.list(connection, ids), pauseTable.readAll(connection)));
         } catch (SQLException e) {
-            return ids.stream().map(id -> report(id, null, failed(id, e))).toList();
+            return ids.stream().map(id -> report(null, failed(id, e))).toList();
         }
         snapshot.events().values().forEach(FastPath::requireNoOrderingKey);
         List<Dispatched> all = new ArrayList<>();
         for (UUID id : ids) {
             if (Thread.currentThread().isInterrupted()) {
                 metrics.recordOutcome(Outcome.FAILED);
-                all.add(new Dispatched(
-                        id,
-                        Outcome.FAILED,
-                        Optional.of("the calling thread was interrupted before the handler started")));
+                all.add(failed(id, "the calling thread was interrupted before the handler started"));
                 continue;
             }
             OutboxEntry event = snapshot.events().get(id);
-            all.add(report(
-                    id,
-                    event,
-                    event == null
-                            ? withOutcome(id, Outcome.NOT_FOUND)
-                            : dispatchOne(connections, event, snapshot.pauses())));
+            Dispatched dispatched = event == null
+                    ? withOutcome(id, Outcome.NOT_FOUND)
+                    : dispatchOne(connections, event, snapshot.pauses());
+            all.add(report(event, dispatched));
         }
         return List.copyOf(all);
     }
@@ -204,7 +198,8 @@ public final class FastPath implements AutoCloseable {
         boolean subscribed = event.name()
                 .filter(name -> subscription.takes(name, event.content().version()))
                 .isPresent();
-        boolean hasHandler = channelHandlers.find(event.content()).isPresent()
+        ChannelHandlers handlers = runner.channel().handlers();
+        boolean hasHandler = handlers.find(event.content()).isPresent()
                 && !subscription.missing().switchedOff().containsKey(eventName);
         if (!subscribed || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
@@ -218,7 +213,7 @@ public final class FastPath implements AutoCloseable {
                     ? toDispatched(id, runner.run(connection, request(loaded.get())))
                     : withOutcome(id, Outcome.NOT_FOUND);
         };
-        Optional<Transactions> manager = channelHandlers.handlers().transactions();
+        Optional<Transactions> manager = handlers.handlers().transactions();
         try {
             if (manager.isEmpty()) {
                 return withConnection(connections, run);
@@ -241,12 +236,7 @@ public final class FastPath implements AutoCloseable {
             case RUN ->
                 result.isDone()
                         ? withOutcome(id, Outcome.HANDLED)
-                        : new Dispatched(
-                                id,
-                                Outcome.FAILED,
-                                Optional.of(result.errorDetails()
-                                        .map(errorDetails -> errorDetails.errorClass() + ": " + errorDetails.message())
-                                        .orElse("the connection was lost")));
+                        : failed(id, result.error().orElse("the connection was lost"));
             case SETTLED -> withOutcome(id, result.claim().requireRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
             case BUSY -> withOutcome(id, Outcome.RUNNING);
             case REPEAT, DEAD, EARLY, EXPIRED, BEHIND, UNSEEN, GONE -> withOutcome(id, Outcome.WAITING);
@@ -257,18 +247,21 @@ public final class FastPath implements AutoCloseable {
         return new Dispatched(id, outcome, Optional.empty());
     }
 
-    private static Dispatched failed(UUID id, SQLException error) {
-        return new Dispatched(
-                id, Outcome.FAILED, Optional.of("SQLSTATE " + error.getSQLState() + ": " + error.getMessage()));
+    private static Dispatched failed(UUID id, String error) {
+        return new Dispatched(id, Outcome.FAILED, Optional.of(error));
     }
 
-    private Dispatched report(UUID id, @Nullable OutboxEntry event, Dispatched dispatched) {
+    private static Dispatched failed(UUID id, SQLException error) {
+        return failed(id, "SQLSTATE " + error.getSQLState() + ": " + error.getMessage());
+    }
+
+    private Dispatched report(@Nullable OutboxEntry event, Dispatched dispatched) {
         metrics.recordOutcome(dispatched.outcome());
         if (dispatched.outcome() == Outcome.FAILED) {
             LOG.info(
                     "Event of {} failed on the fast path and is left to the subscription: rowId={} name={} error={}",
                     subscription.name(),
-                    id,
+                    dispatched.id(),
                     event == null ? "" : SafeText.of(event.content().name()),
                     SafeText.of(dispatched.error().orElse("").replaceAll("(?s):.*", "")));
         }

@@ -159,7 +159,7 @@ final class TestCommandRunner {
                 Optional.ofNullable(row.key()),
                 row.attempts() + 1,
                 toRunOutcome(outcome),
-                result.errorDetails().map(errorDetails -> errorDetails.errorClass() + ": " + errorDetails.message()),
+                result.error(),
                 result.reason(),
                 outcome == ExecutorMetrics.Outcome.COMPLETED ? Optional.empty() : rows.retryTime(connection, row.id()));
     }

@@ -134,7 +134,6 @@ public record ExecutorReply(
                 due.key(), due.value(), due.headers().with(HeaderName.FORWARDED_BY, forwardedBy), peer);
     }
 
-    /** Builds the reply for a row that was stamped dead. */
     public static ExecutorReply dead(
             DueRecord due, ClaimedRow row, Stamp stamp, Reason reason, ErrorDetails errorDetails) {
         Headers.Builder headers = stampHeaders(due, RecordKind.DEAD, stamp).put(HeaderName.REASON, reason.text());

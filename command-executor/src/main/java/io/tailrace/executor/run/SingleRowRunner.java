@@ -1,7 +1,6 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.contract.record.Reason;
-import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.HandlerErrorKind;
@@ -51,8 +50,10 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
         }
 
         /** Returns the error of a failed run, with the row's secrets masked. */
-        public Optional<ErrorDetails> errorDetails() {
-            return Optional.ofNullable(decision).map(RowDecision::errorDetails);
+        public Optional<String> error() {
+            return Optional.ofNullable(decision)
+                    .map(RowDecision::errorDetails)
+                    .map(error -> error.errorClass() + ": " + error.message());
         }
 
         /** Returns the dead-letter reason, or empty if the row was not given up. */
