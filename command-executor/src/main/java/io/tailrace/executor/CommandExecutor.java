@@ -58,7 +58,6 @@ public final class CommandExecutor implements Part {
     private final TailraceConfig config;
     private final Clock clock;
     private final MeterRegistry registry;
-
     private final ChannelWorkers workers;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final CountDownLatch kafkaChecked = new CountDownLatch(1);
@@ -152,10 +151,8 @@ public final class CommandExecutor implements Part {
 
     private void open() {
         KafkaPropertiesValidator.requireValid(config.kafka());
-
         handlers = WebhookHandler.addTo(handlers, config.executor().webhooks(), clock);
         ExecutorChecks.requireConfigured(config, handlers);
-
         PeerDiscovery peers = workers.closeOnStop(new PeerDiscovery(config, handlers, workers.metrics));
         workers.open(handlers, peers, clock);
         config.subscriptions().forEach(this::openSubscription);
@@ -190,7 +187,6 @@ public final class CommandExecutor implements Part {
     }
 
     private void prepareTopicsAndJoin(PeerDiscovery peers) {
-
         while (stopping.getCount() > 0) {
             try (Admin admin = KafkaClients.admin(config.kafka())) {
                 joinGroup(peers, prepareTopics(admin, peers));

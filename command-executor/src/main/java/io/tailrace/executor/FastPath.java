@@ -123,7 +123,6 @@ public final class FastPath implements AutoCloseable {
         this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
-
         Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
         this.runner = new SingleRowRunner(channel, invoker, Connection::commit);

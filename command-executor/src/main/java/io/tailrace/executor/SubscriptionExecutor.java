@@ -57,9 +57,7 @@ final class SubscriptionExecutor implements AutoCloseable {
     private final TailraceConfig config;
     private final Supplier<RoutesConfig> routes;
     private final SubscriptionConfig subscription;
-
     private final Clock clock;
-
     private final ChannelWorkers workers;
     private final String redeliveryTopic;
     private final CountDownLatch stopping = new CountDownLatch(1);
@@ -89,7 +87,6 @@ final class SubscriptionExecutor implements AutoCloseable {
         this.routes = routes;
         this.patterns = new SubscriptionPatterns(config, subscription);
         this.subscription = subscription;
-
         this.clock = clock;
         this.workers = new ChannelWorkers(this.config, subscription.name(), registry);
         this.redeliveryTopic = config.topicNames().redelivery(subscription.name());

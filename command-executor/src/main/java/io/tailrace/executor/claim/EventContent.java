@@ -2,6 +2,7 @@ package io.tailrace.executor.claim;
 
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -44,5 +45,12 @@ public record EventContent(
         public long offset() {
             return knownOffset.orElseThrow();
         }
+    }
+
+    public EventContent {
+        Objects.requireNonNull(name, "name");
+        Objects.requireNonNull(contentType, "contentType");
+        Objects.requireNonNull(origin, "origin");
+        Objects.requireNonNull(raw, "raw");
     }
 }

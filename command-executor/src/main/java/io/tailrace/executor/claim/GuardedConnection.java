@@ -99,7 +99,6 @@ public final class GuardedConnection implements AutoCloseable {
         }
 
         private @Nullable Object wrapResult(@Nullable Object result) {
-
             if (result instanceof CallableStatement) {
                 return proxy(CallableStatement.class, new Guard(result));
             }

@@ -44,7 +44,7 @@ public final class PeerDiscovery implements AutoCloseable {
     private static final Pattern DIGEST_PATTERN = Pattern.compile(DIGEST_PREFIX + "([0-9a-f]{8})$");
 
     /** Keeps the metric current while no command is forwarded. */
-    private static final int REFRESH_SECONDS = 60;
+    private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(1);
 
     /** How long a description of the group, or the failure to get one, is used. */
     private static final Duration CACHE_TTL = Duration.ofSeconds(1);
@@ -74,7 +74,8 @@ public final class PeerDiscovery implements AutoCloseable {
     }
 
     public void start() {
-        timer.scheduleWithFixedDelay(this::refreshIfExpired, REFRESH_SECONDS, REFRESH_SECONDS, TimeUnit.SECONDS);
+        long millis = REFRESH_INTERVAL.toMillis();
+        timer.scheduleWithFixedDelay(this::refreshIfExpired, millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /**

@@ -32,7 +32,6 @@ record CrashSuspects(DataSource pool, RowTable table, ExecutorConfig config) {
 
     /** Claims a row. Its provisional failure, if any, is removed in the same transaction. */
     Claim claim(Connection connection, RowTask task) throws SQLException {
-
         ClaimRequest request = task.record().row();
         ClaimState state = ClaimState.of(task);
         if (state.failure != null) {

@@ -37,7 +37,7 @@ public final class DatabaseMonitor implements AutoCloseable {
 
     private static final Duration MAX_PROBE_INTERVAL = Duration.ofSeconds(2);
 
-    private static final int LOGIN_CHECK_SECONDS = 5;
+    private static final Duration LOGIN_CHECK_INTERVAL = Duration.ofSeconds(5);
 
     private static final String READ_ONLY = "25006";
 
@@ -67,7 +67,6 @@ public final class DatabaseMonitor implements AutoCloseable {
         this.table = table;
         this.queues = queues;
         this.metrics = metrics;
-
         queues.pause();
     }
 
@@ -77,7 +76,8 @@ public final class DatabaseMonitor implements AutoCloseable {
      * @throws StartRefused if the database is reachable but does not meet the executor's requirements
      */
     public void start() {
-        prober.scheduleWithFixedDelay(this::checkLogin, LOGIN_CHECK_SECONDS, LOGIN_CHECK_SECONDS, TimeUnit.SECONDS);
+        long millis = LOGIN_CHECK_INTERVAL.toMillis();
+        prober.scheduleWithFixedDelay(this::checkLogin, millis, millis, TimeUnit.MILLISECONDS);
         try {
             List<String> problems = checkRequirements();
             if (!problems.isEmpty()) {

@@ -26,7 +26,6 @@ public final class OutcomeLog {
 
     private final ChannelHandlers handlers;
     private final ExecutorMetrics metrics;
-
     private final UnavailabilityTracker unavailableRows;
 
     /** For each name, the last run that lacked a database privilege. */

@@ -9,6 +9,7 @@ import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.ScrubTable;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.sql.SQLException;
@@ -66,6 +67,7 @@ public final class SecretScrubber implements AutoCloseable {
     private final RowScrubber rows;
     private final ExecutorMetrics metrics;
     private final InstantSource clock;
+    private final Secrets secrets;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final Thread thread = Daemons.thread("tailrace-executor-scrub", this::run);
     private boolean offsetsInitialized;
@@ -81,6 +83,7 @@ public final class SecretScrubber implements AutoCloseable {
         this.rows = new RowScrubber(config, metrics);
         this.metrics = metrics;
         this.clock = clock;
+        this.secrets = config.redact().secrets();
     }
 
     public void start() {
@@ -201,8 +204,7 @@ public final class SecretScrubber implements AutoCloseable {
     private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records) {
         List<ScrubRequest> requests = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : records) {
-            ScrubRequest.decode(record, config.ceSource(), config.redact().secrets())
-                    .ifPresent(requests::add);
+            ScrubRequest.decode(record, config.ceSource(), secrets).ifPresent(requests::add);
         }
         requests.forEach(request -> markLagging(request.timestampMillis()));
         return requests;
