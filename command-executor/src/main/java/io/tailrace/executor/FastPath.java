@@ -2,12 +2,10 @@ package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.SafeText;
-import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
-import io.tailrace.executor.claim.InboxTable;
 import io.tailrace.executor.claim.ManagedConnection;
 import io.tailrace.executor.claim.OutboxReader;
 import io.tailrace.executor.claim.OutboxReader.OutboxEntry;
@@ -16,15 +14,14 @@ import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.metrics.FastPathMetrics;
+import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
-import io.tailrace.executor.run.RunSettings;
 import io.tailrace.executor.run.SingleRowRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -63,7 +60,6 @@ public final class FastPath implements AutoCloseable {
     private final OutboxReader outbox;
     private final PauseTable pauseTable;
     private final SingleRowRunner runner;
-    private final ChannelHandlers channelHandlers;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final FastPathMetrics metrics;
 
@@ -122,25 +118,14 @@ public final class FastPath implements AutoCloseable {
                     "no handler is registered for subscription '%s', only for %s; add an EventHandler for it"
                             .formatted(subscription, handlers.events().subscriptions()));
         }
-        Duration timeout = config.executor().handlerTimeout();
-        ExecutorConfig executor = config.executor();
+
         this.ceSource = config.ceSource();
         this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
-        this.channelHandlers = new ChannelHandlers(subscription, handlers);
-        this.runner = new SingleRowRunner(
-                new InboxTable(subscription, config.source().tables(), ExecutorPool.transactionLimit(executor)),
-                channelHandlers,
-                new HandlerInvoker(
-                        watchdog,
-                        config.source(),
-                        config.outbox().mode(),
-                        timeout,
-                        channelHandlers,
-                        metrics::recordDuration),
-                new RunSettings(executor, config.redact().secrets()::ofEvent, clock, () -> 0.5),
-                Connection::commit);
+        Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
+        HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
+        this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
     }
 
     /**
@@ -173,26 +158,21 @@ public final class FastPath implements AutoCloseable {
                     connections,
                     connection -> new Snapshot(outbox.list(connection, ids), pauseTable.readAll(connection)));
         } catch (SQLException e) {
-            return ids.stream().map(id -> report(id, null, failed(id, e))).toList();
+            return ids.stream().map(id -> report(null, failed(id, e))).toList();
         }
         snapshot.events().values().forEach(FastPath::requireNoOrderingKey);
         List<Dispatched> all = new ArrayList<>();
         for (UUID id : ids) {
             if (Thread.currentThread().isInterrupted()) {
                 metrics.recordOutcome(Outcome.FAILED);
-                all.add(new Dispatched(
-                        id,
-                        Outcome.FAILED,
-                        Optional.of("the calling thread was interrupted before the handler started")));
+                all.add(failed(id, "the calling thread was interrupted before the handler started"));
                 continue;
             }
             OutboxEntry event = snapshot.events().get(id);
-            all.add(report(
-                    id,
-                    event,
-                    event == null
-                            ? withOutcome(id, Outcome.NOT_FOUND)
-                            : dispatchOne(connections, event, snapshot.pauses())));
+            Dispatched dispatched = event == null
+                    ? withOutcome(id, Outcome.NOT_FOUND)
+                    : dispatchOne(connections, event, snapshot.pauses());
+            all.add(report(event, dispatched));
         }
         return List.copyOf(all);
     }
@@ -217,7 +197,8 @@ public final class FastPath implements AutoCloseable {
         boolean subscribed = event.name()
                 .filter(name -> subscription.takes(name, event.content().version()))
                 .isPresent();
-        boolean hasHandler = channelHandlers.find(event.content()).isPresent()
+        ChannelHandlers handlers = runner.channel().handlers();
+        boolean hasHandler = handlers.find(event.content()).isPresent()
                 && !subscription.missing().switchedOff().containsKey(eventName);
         if (!subscribed || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
@@ -231,7 +212,7 @@ public final class FastPath implements AutoCloseable {
                     ? toDispatched(id, runner.run(connection, request(loaded.get())))
                     : withOutcome(id, Outcome.NOT_FOUND);
         };
-        Optional<Transactions> manager = channelHandlers.handlers().transactions();
+        Optional<Transactions> manager = handlers.handlers().transactions();
         try {
             if (manager.isEmpty()) {
                 return withConnection(connections, run);
@@ -254,12 +235,7 @@ public final class FastPath implements AutoCloseable {
             case RUN ->
                 result.isDone()
                         ? withOutcome(id, Outcome.HANDLED)
-                        : new Dispatched(
-                                id,
-                                Outcome.FAILED,
-                                Optional.of(result.errorDetails()
-                                        .map(errorDetails -> errorDetails.errorClass() + ": " + errorDetails.message())
-                                        .orElse("the connection was lost")));
+                        : failed(id, result.error().orElse("the connection was lost"));
             case SETTLED -> withOutcome(id, result.claim().requireRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
             case BUSY -> withOutcome(id, Outcome.RUNNING);
             case REPEAT, DEAD, EARLY, EXPIRED, BEHIND, UNSEEN, GONE -> withOutcome(id, Outcome.WAITING);
@@ -270,18 +246,21 @@ public final class FastPath implements AutoCloseable {
         return new Dispatched(id, outcome, Optional.empty());
     }
 
-    private static Dispatched failed(UUID id, SQLException error) {
-        return new Dispatched(
-                id, Outcome.FAILED, Optional.of("SQLSTATE " + error.getSQLState() + ": " + error.getMessage()));
+    private static Dispatched failed(UUID id, String error) {
+        return new Dispatched(id, Outcome.FAILED, Optional.of(error));
     }
 
-    private Dispatched report(UUID id, @Nullable OutboxEntry event, Dispatched dispatched) {
+    private static Dispatched failed(UUID id, SQLException error) {
+        return failed(id, "SQLSTATE " + error.getSQLState() + ": " + error.getMessage());
+    }
+
+    private Dispatched report(@Nullable OutboxEntry event, Dispatched dispatched) {
         metrics.recordOutcome(dispatched.outcome());
         if (dispatched.outcome() == Outcome.FAILED) {
             LOG.info(
                     "Event of {} failed on the fast path and is left to the subscription: rowId={} name={} error={}",
                     subscription.name(),
-                    id,
+                    dispatched.id(),
                     event == null ? "" : SafeText.of(event.content().name()),
                     SafeText.of(dispatched.error().orElse("").replaceAll("(?s):.*", "")));
         }

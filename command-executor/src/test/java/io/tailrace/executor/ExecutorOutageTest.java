@@ -13,6 +13,7 @@ import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.ExecutorConsumer;
+import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.metrics.ExecutorMetrics;
@@ -348,7 +349,9 @@ class ExecutorOutageTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 Admin admin = stack.admin();
                 PeerDiscovery discovery = new PeerDiscovery(
-                        shop.config, Handlers.of(), new ExecutorMetrics(new SimpleMeterRegistry(), "shop", 1))) {
+                        shop.config,
+                        Handlers.of(),
+                        new ExecutorMetrics(new SimpleMeterRegistry(), "shop", "commands", 1))) {
             shop.executor(EffectHandlers.succeeding("bill"), EffectHandlers.succeeding("ship"));
             CommandExecutor same = shop.executor(EffectHandlers.succeeding("ship"), EffectHandlers.succeeding("bill"));
             shop.awaitUntil(

@@ -26,11 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Selects and decodes a subscription's events from the routed topics and from its redelivery topic. An event's place is
  * its {@code seq} header, on any topic.
  */
-final class EventDecoder implements DueRecordDecoder {
-
-    private static final String JSON_TYPE = "application/json";
-
-    private static final String OMITTED = "omitted";
+public final class EventDecoder implements DueRecordDecoder {
 
     private final SubscriptionConfig subscription;
     private final String redeliveryTopic;
@@ -39,7 +35,7 @@ final class EventDecoder implements DueRecordDecoder {
     private final int rawPartitions;
 
     /** @param ownSource the {@code ce_source} whose events this executor handles */
-    EventDecoder(SubscriptionConfig subscription, Topics topics, String ownSource, int rawPartitions) {
+    public EventDecoder(SubscriptionConfig subscription, Topics topics, String ownSource, int rawPartitions) {
         this.subscription = subscription;
         this.redeliveryTopic = topics.redelivery(subscription.name());
         this.ownSource = ownSource;
@@ -90,7 +86,7 @@ final class EventDecoder implements DueRecordDecoder {
                 recordKey,
                 record.value() == null ? null : Bytes.of(record.value()),
                 withRawLocation(headers, raw),
-                fromLane ? DueRecord.Arrival.REDELIVERED : DueRecord.Arrival.DIRECT,
+                fromLane,
                 row);
     }
 
@@ -123,7 +119,7 @@ final class EventDecoder implements DueRecordDecoder {
                 version,
                 value == null ? null : Bytes.of(value),
                 isIncomplete(headers),
-                headers.text(HeaderName.CONTENT_TYPE).orElse(JSON_TYPE),
+                headers.text(HeaderName.CONTENT_TYPE).orElse("application/json"),
                 CustomHeaders.toJson(headers),
                 headers.origin(),
                 raw,
@@ -136,7 +132,7 @@ final class EventDecoder implements DueRecordDecoder {
 
     /** A replay lacks the secrets that were redacted in its dead letter. */
     private static boolean isIncomplete(Headers headers) {
-        return headers.text(HeaderName.PAYLOAD).filter(OMITTED::equals).isPresent()
+        return headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent()
                 || (isReplay(headers) && headers.entries().stream().anyMatch(entry -> entry.value() == null));
     }
 

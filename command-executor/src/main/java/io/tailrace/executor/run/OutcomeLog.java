@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.Health;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
@@ -9,25 +10,52 @@ import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reports the committed outcome of each row to the log, the metrics and the health check. Thread-safe. */
-final class OutcomeLog {
+public final class OutcomeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutcomeLog.class);
 
-    private final WorkerContext context;
+    /** A refusal that does not recur within this time is over: its row was cancelled, or has moved to another executor. */
+    private static final Duration REFUSAL_EXPIRY = Duration.ofMinutes(1);
+
+    private final ChannelHandlers handlers;
+    private final ExecutorMetrics metrics;
     private final UnavailabilityTracker unavailableRows;
 
-    OutcomeLog(WorkerContext context) {
-        this.context = context;
-        this.unavailableRows = new UnavailabilityTracker(context.metrics(), System::nanoTime);
+    /** For each name, the last run that lacked a database privilege. */
+    private final Map<String, Refusal> refusals = new ConcurrentHashMap<>();
+
+    private record Refusal(UUID row, String detail, long atNanos) {}
+
+    public OutcomeLog(ChannelHandlers handlers, ExecutorMetrics metrics) {
+        this.handlers = handlers;
+        this.metrics = metrics;
+        this.unavailableRows = new UnavailabilityTracker(metrics, System::nanoTime);
+    }
+
+    /** Ready unless a handler lacks a database privilege. */
+    public Health health() {
+        expireRefusals();
+        return refusals.values().stream()
+                .findFirst()
+                .map(refusal -> new Health(Health.State.WAITING, refusal.detail()))
+                .orElseGet(Health::ready);
     }
 
     void completed(Claim claim) {
         unavailableRows.clear(claim.id());
-        context.grants().onCompleted(claim.id(), claim.name());
+        Refusal last = refusals.get(claim.name());
+        if (last != null && last.row().equals(claim.id()) && refusals.remove(claim.name(), last)) {
+            LOG.info(
+                    "A handler that lacked a database privilege has succeeded; its rows run again: name={}",
+                    SafeText.of(claim.name()));
+        }
         count(claim.name(), Outcome.COMPLETED);
     }
 
@@ -41,7 +69,9 @@ final class OutcomeLog {
 
     void stamped(ClaimedRow row, Stamp stamp, RowDecision decision, boolean stopsKey) {
         ErrorDetails errorDetails = decision.errorDetails();
-        context.grants().onWaiting(stamp.id(), row.name(), errorDetails);
+        if (errorDetails != null && errorDetails.errorClass().equals(FailurePolicy.MISSING_PRIVILEGE_CLASS)) {
+            privilegeRefused(stamp.id(), row.name(), errorDetails.message());
+        }
         count(row.name(), decision.outcome());
         if (decision.outcome() == Outcome.UNAVAILABLE && errorDetails != null) {
             unavailableRows.record(
@@ -49,9 +79,9 @@ final class OutcomeLog {
         } else {
             unavailableRows.clear(stamp.id());
         }
-        String subject = context.channelHandlers().logSubject();
+        String subject = handlers.isCommands() ? "Command" : "Event of " + handlers.channel();
         if (decision instanceof RowDecision.MarkDead dead) {
-            context.metrics().recordAttempts(label(row.name()), dead.attemptsUsed());
+            metrics.recordAttempts(label(row.name()), dead.attemptsUsed());
             LOG.warn(
                     "{} is dead{}: {} reason={} attempts={} error={}",
                     subject,
@@ -61,7 +91,7 @@ final class OutcomeLog {
                     stamp.attempts(),
                     SafeText.of(dead.errorDetails().errorClass()));
         } else if (decision instanceof RowDecision.Wait wait) {
-            context.metrics().recordAttempts(label(row.name()), wait.attemptsUsed());
+            metrics.recordAttempts(label(row.name()), wait.attemptsUsed());
             if (wait.attemptsUsed() > 0 && errorDetails != null) {
                 LOG.info(
                         "{} failed and will be retried: {} attempt={} waitMs={} error={}; see last_error of its row",
@@ -75,11 +105,26 @@ final class OutcomeLog {
     }
 
     void count(String name, Outcome outcome) {
-        context.metrics().recordOutcome(label(name), outcome);
+        metrics.recordOutcome(label(name), outcome);
+    }
+
+    private void privilegeRefused(UUID row, String name, String message) {
+        expireRefusals();
+        String detail = "the handler of " + SafeText.of(name) + " lacks a privilege: " + SafeText.singleLine(message);
+        if (refusals.put(name, new Refusal(row, detail, System.nanoTime())) == null) {
+            LOG.warn(
+                    "Rows wait, without using an attempt, until a database privilege is granted; {}: rowId={}",
+                    detail,
+                    row);
+        }
+    }
+
+    private void expireRefusals() {
+        refusals.values().removeIf(refusal -> System.nanoTime() - refusal.atNanos() > REFUSAL_EXPIRY.toNanos());
     }
 
     private String label(String name) {
-        return context.channelHandlers().hasHandler(name) ? name : ExecutorMetrics.NO_HANDLER;
+        return handlers.hasHandler(name) ? name : ExecutorMetrics.NO_HANDLER;
     }
 
     private static String describe(ClaimedRow row, Stamp stamp) {

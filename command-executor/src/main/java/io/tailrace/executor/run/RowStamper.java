@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.Claim;
@@ -14,9 +15,9 @@ import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.reply.ExecutorReply;
-import io.tailrace.executor.reply.ReplyFactory;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.run.RowResult.Commit;
+import io.tailrace.executor.scrub.RowScrubber;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -45,26 +46,27 @@ final class RowStamper {
 
     private final RowTable table;
     private final ReplySender replies;
-    private final RunSettings settings;
-    private final CommandScrubber scrubber;
+    private final ExecutorConfig config;
+    private final RowScrubber scrubber;
     private final ExecutorMetrics metrics;
     private final OutcomeLog log;
 
-    RowStamper(WorkerContext context, OutcomeLog log) {
-        this.table = context.table();
+    RowStamper(WorkerContext context) {
+        this.table = context.channel().table();
         this.replies = context.replies();
-        this.settings = context.settings();
+        this.config = context.channel().config();
         this.metrics = context.metrics();
         this.scrubber = context.scrubber();
-        this.log = log;
+        this.log = context.log();
     }
 
     /** Commits the completion with the handler's writes. Empty if the claim is lost; the caller must then roll back. */
     Optional<RowResult> complete(Connection connection, RowTask task, Claim claim, boolean async) throws SQLException {
         // A transaction manager must see the commit, so COMMIT cannot be sent with the stamp.
-        boolean committed = scrubber.needsScrub(claim.name()) || ManagedConnection.isManaged(connection)
-                ? table.releaseSavepoint(connection) && completeAndScrub(connection, claim)
-                : table.completeAndCommit(connection, claim, async);
+        boolean committed =
+                scrubber.needsScrub(claim.request(), claim.name()) || ManagedConnection.isManaged(connection)
+                        ? table.releaseSavepoint(connection) && completeAndScrub(connection, claim)
+                        : table.completeAndCommit(connection, claim, async);
         if (!committed) {
             return Optional.empty();
         }
@@ -84,7 +86,7 @@ final class RowStamper {
         if (!table.complete(connection, claim)) {
             return false;
         }
-        scrubber.scrub(connection, claim.id(), claim.name());
+        scrubber.scrub(connection, claim);
         connection.commit();
         return true;
     }
@@ -97,18 +99,18 @@ final class RowStamper {
         }
         if (decision instanceof RowDecision.Forward to) {
             connection.rollback();
-            return reply(task, ReplyFactory.forwarded(task.record(), to.partition(), to.forwardedBy()));
+            return reply(task, ExecutorReply.forwarded(task.record(), to.partition(), to.forwardedBy()));
         }
         ClaimedRow row = claim.requireRow();
-        boolean stopsKey = row.orderingKey() != null && settings.config().haltsKey(row.name());
+        boolean stopsKey = row.orderingKey() != null && config.haltsKey(row.name());
         Stamp stamp = write(connection, table, claim, decision, stopsKey).orElseThrow(RowStamper::claimLost);
         RowResult result;
         if (decision instanceof RowDecision.MarkDead markDead) {
             ExecutorReply reply =
-                    ReplyFactory.dead(task.record(), row, stamp, markDead.reason(), markDead.errorDetails());
+                    ExecutorReply.dead(task.record(), row, stamp, markDead.reason(), markDead.errorDetails());
             result = commit(connection, Map.of(task, stopsKey ? reply.withStopsKey() : reply), Map.of());
         } else {
-            ExecutorReply reply = ReplyFactory.waiting(task.record(), row, stamp, decision.errorDetails());
+            ExecutorReply reply = ExecutorReply.waiting(task.record(), row, stamp, decision.errorDetails());
             result = commitWaiting(connection, batch, claim, stamp.place(), reply);
         }
         log.stamped(row, stamp, decision, stopsKey);
@@ -148,7 +150,7 @@ final class RowStamper {
             case GONE -> {
                 connection.rollback();
                 log.rowGone(task, claim);
-                yield reply(task, ReplyFactory.rowGone(task.record(), claim));
+                yield reply(task, ExecutorReply.rowGone(task.record(), claim));
             }
             case SETTLED -> alreadyDone(connection, task, claim);
             case REPEAT, DEAD -> repeatReply(connection, batch, claim);
@@ -172,13 +174,13 @@ final class RowStamper {
             return RowResult.retryAfter(Duration.ofMillis(Math.max(1, claim.waitMillis())));
         }
         log.count(claim.name(), Outcome.EARLY);
-        ExecutorReply reply = ReplyFactory.early(task.record(), claim.requireRow(), claim.waitMillis());
+        ExecutorReply reply = ExecutorReply.early(task.record(), claim.requireRow(), claim.waitMillis());
         return RowResult.finished(task, () -> replies.send(task, reply, asOfNanos));
     }
 
     private RowResult alreadyDone(Connection connection, RowTask task, Claim claim) throws SQLException {
         // A row that was cancelled before its run still has its secrets.
-        boolean scrubbed = scrubber.scrub(connection, claim.id(), claim.name());
+        boolean scrubbed = scrubber.scrub(connection, claim);
         // Committing the row lock flushes another worker's asynchronous completion.
         if (scrubbed || table.allowsAsyncCommit()) {
             connection.commit();
@@ -197,18 +199,18 @@ final class RowStamper {
         if (row.isDead()) {
             // The row decides: the configuration may have changed, or an operator has skipped the row.
             boolean stopsKey = table.stopsKey(connection, task.record().row());
-            ExecutorReply dead = ReplyFactory.fromStoredState(task.record(), claim);
+            ExecutorReply dead = ExecutorReply.fromStoredState(task.record(), claim);
             ExecutorReply reply = stopsKey ? dead.withStopsKey() : dead;
             long asOfNanos = System.nanoTime();
             connection.rollback();
             return RowResult.finished(task, () -> replies.send(task, reply, asOfNanos));
         }
-        if (ReplyFactory.wasRescheduled(task.record(), row)) {
+        if (ExecutorReply.wasRescheduled(task.record(), row)) {
             // The command was rescheduled, and the router has a later record of it.
             connection.rollback();
-            return replyIfDispatched(task, () -> ReplyFactory.rescheduled(task.record()));
+            return replyIfDispatched(task, () -> ExecutorReply.rescheduled(task.record()));
         }
-        ExecutorReply reply = withKeyPolicy(ReplyFactory.fromStoredState(task.record(), claim), row.name());
+        ExecutorReply reply = withKeyPolicy(ExecutorReply.fromStoredState(task.record(), claim), row.name());
         return commitWaiting(connection, batch, claim, placeOf(task, claim), reply);
     }
 
@@ -249,7 +251,7 @@ final class RowStamper {
             Stamp stamp = stamps.get(record.row().id());
             if (stamp != null) {
                 repliesByTask.put(
-                        task, withKeyPolicy(ReplyFactory.blocked(record, null, stamp, blocker), record.name()));
+                        task, withKeyPolicy(ExecutorReply.blocked(record, null, stamp, blocker), record.name()));
             }
         }
         return repliesByTask;
@@ -270,11 +272,11 @@ final class RowStamper {
 
     /** When a lane overflows, the router must know whether a blocked row's dead letter would stop the key. */
     private ExecutorReply withKeyPolicy(ExecutorReply reply, String name) {
-        return reply.kind() == RecordKind.BEHIND && settings.config().haltsKey(name) ? reply.withStopsKey() : reply;
+        return reply.kind() == RecordKind.BEHIND && config.haltsKey(name) ? reply.withStopsKey() : reply;
     }
 
     private RowResult done(RowTask task, Claim claim) {
-        return replyIfDispatched(task, () -> ReplyFactory.done(task.record(), claim.requireRow()));
+        return replyIfDispatched(task, () -> ExecutorReply.done(task.record(), claim.requireRow()));
     }
 
     /** The router awaits a reply only for a row that it dispatched from a lane. */
