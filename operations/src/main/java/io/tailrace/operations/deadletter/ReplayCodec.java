@@ -39,7 +39,7 @@ final class ReplayCodec {
                 each -> out.writeString(each.getKey()).writeVarlong(each.getValue()));
         writeAll(out, rows.cameBackIds(), out::writeString);
         writeAll(out, rows.waitingIds(), out::writeString);
-        return out.toBytes().array();
+        return out.writeByte(job.isOnServer() ? 1 : 0).toBytes().array();
     }
 
     static ReplayJob job(byte[] value) {
@@ -59,7 +59,8 @@ final class ReplayCodec {
                         in.readVarint(),
                         readMap(in, in::readString, in::readVarint),
                         readAll(in, in::readString),
-                        readAll(in, in::readString)));
+                        readAll(in, in::readString)),
+                in.readByte() == 1);
     }
 
     static byte[] encode(ReplayStep step) {

@@ -6,6 +6,7 @@ import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.TopicFollower;
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -60,8 +61,8 @@ final class ReplayEvidence {
         this.admin = admin;
         this.channel = job.channel();
         this.jobId = job.id();
-        this.changelog = new TopicFollower(
-                config.kafka(), config.namespace().routerApplicationId() + "-parked-changelog", Clock.systemUTC());
+        this.changelog =
+                new TopicFollower(config.kafka(), StoredRowPrefix.changelog(config.namespace()), Clock.systemUTC());
     }
 
     /** Names all rows of later checks. Call it before the first check. */

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
  * The stored state of a replay in steps.
  *
  * @param detail who stopped the job, or why it failed; may be empty
+ * @param isOnServer whether a server ran it last, so that a server continues it after an interruption
  */
 public record ReplayJob(
         OperatorRequest request,
@@ -20,7 +21,8 @@ public record ReplayJob(
         Instant updatedAt,
         State state,
         String detail,
-        Progress progress) {
+        Progress progress,
+        boolean isOnServer) {
 
     /** A job can be continued in each state except RUNNING and DONE. Stored by name. */
     public enum State {
@@ -108,10 +110,14 @@ public record ReplayJob(
     }
 
     ReplayJob in(State newState, String newDetail, Instant now) {
-        return new ReplayJob(request, selection, startedAt, now, newState, newDetail, progress);
+        return new ReplayJob(request, selection, startedAt, now, newState, newDetail, progress, isOnServer);
     }
 
     ReplayJob with(Progress newProgress) {
-        return new ReplayJob(request, selection, startedAt, updatedAt, state, detail, newProgress);
+        return new ReplayJob(request, selection, startedAt, updatedAt, state, detail, newProgress, isOnServer);
+    }
+
+    ReplayJob onServer(boolean isServer) {
+        return new ReplayJob(request, selection, startedAt, updatedAt, state, detail, progress, isServer);
     }
 }

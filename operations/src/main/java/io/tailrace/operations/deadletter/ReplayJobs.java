@@ -1,5 +1,6 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
@@ -9,13 +10,17 @@ import io.tailrace.operations.deadletter.ReplayJob.State;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Replays dead letters in the background, in steps of 1, 10, 100 and then 500 rows. A step follows when each row of the
@@ -29,6 +34,11 @@ public final class ReplayJobs implements AutoCloseable {
     /** A job that is silent for longer counts as interrupted. A mistake is harmless, because continuing fences it. */
     private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
 
+    private static final Duration WATCH_INTERVAL = Duration.ofSeconds(5);
+
+    /** Ends the attempts on a job that breaks each time without storing its failure. */
+    private static final int MAX_TAKEOVERS = 5;
+
     private static final long CLOSE_TIMEOUT_MS = 10_000;
     private static final int JOBS_KEPT_PER_CHANNEL = 50;
 
@@ -38,6 +48,9 @@ public final class ReplayJobs implements AutoCloseable {
     private final ReplayStore store;
     private final OperatorLog log;
     private final Map<ReplayRun, Thread> runs = new ConcurrentHashMap<>();
+    private final Map<String, Integer> takeovers = new ConcurrentHashMap<>();
+    private final AtomicBoolean mustWatch = new AtomicBoolean(true);
+    private volatile @Nullable PeriodicTask watcher;
 
     public ReplayJobs(TailraceConfig config, DeadLetterAdmin admin, Clock clock) {
         this.config = config;
@@ -45,6 +58,53 @@ public final class ReplayJobs implements AutoCloseable {
         this.clock = clock;
         this.store = new ReplayStore(config);
         this.log = new OperatorLog(config);
+    }
+
+    /**
+     * Makes this process continue the interrupted jobs of servers, in the background. It looks for them now and after
+     * each of its own runs, until no other server runs a job. A job of the command line stays interrupted.
+     */
+    public synchronized ReplayJobs asServer() {
+        if (watcher == null) {
+            watcher = new PeriodicTask("interrupted replays", Duration.ZERO, WATCH_INTERVAL, this::watch);
+        }
+        return this;
+    }
+
+    private void watch() {
+        if (!mustWatch.getAndSet(false)) {
+            return;
+        }
+        try {
+            config.channels().forEach(this::continueIfInterrupted);
+        } catch (UnknownTopicOrPartitionException noPartHasStarted) {
+            // There are no jobs.
+        } catch (RuntimeException e) {
+            mustWatch.set(true);
+            throw e;
+        }
+    }
+
+    private void continueIfInterrupted(String channel) {
+        ReplayJob job = latest(jobsOf(channel)).orElse(null);
+        if (job == null || !job.isOnServer() || runs.keySet().stream().anyMatch(run -> run.isOf(job))) {
+            return;
+        }
+        if (job.state() == State.RUNNING) {
+            mustWatch.set(true);
+        } else if (job.state() == State.INTERRUPTED && takeovers.getOrDefault(job.id(), 0) < MAX_TAKEOVERS) {
+            change(channel, State.RUNNING, "", jobs -> {
+                require(latest(jobs).equals(Optional.of(job)), "replay " + job.id() + " has changed meanwhile");
+                return job;
+            });
+            takeovers.merge(job.id(), 1, Integer::sum);
+            log(job, "continued after an interruption");
+        }
+    }
+
+    /** A later action on the channel supersedes an interrupted job. */
+    private static Optional<ReplayJob> latest(List<ReplayJob> jobs) {
+        return jobs.stream().max(Comparator.comparing(ReplayJob::updatedAt));
     }
 
     /** Changes nothing. For keyed rows it scans the command table or the raw topic, for up to 30 seconds. */
@@ -74,7 +134,8 @@ public final class ReplayJobs implements AutoCloseable {
         ReplayJob job = change(selection.channel(), State.RUNNING, "", jobs -> {
             requireIdle(jobs);
             require(total > 0, "the previewed dead letters are gone or have changed; take a new preview");
-            return new ReplayJob(request, selection, clock.instant(), clock.instant(), State.RUNNING, "", progress);
+            return new ReplayJob(
+                    request, selection, clock.instant(), clock.instant(), State.RUNNING, "", progress, false);
         });
         log.record(operator, "dlq replay --steps", target(job), "started with " + total + " dead letters", why);
         return job;
@@ -122,7 +183,7 @@ public final class ReplayJobs implements AutoCloseable {
         try {
             List<ReplayJob> jobs = jobsOf(channel);
             try {
-                job = choose.apply(jobs);
+                job = choose.apply(jobs).onServer(watcher != null);
             } catch (OperationFailedException refusal) {
                 // A job started between the checks. This process has fenced it, and so has to run it.
                 running(jobs).ifPresent(fenced -> launch(writer, fenced));
@@ -156,17 +217,18 @@ public final class ReplayJobs implements AutoCloseable {
         ReplayRun run = new ReplayRun(config, admin, writer, job, store.step(job.id()), clock);
         Thread thread = Daemons.thread("tailrace-replay", () -> {
             try {
-                run.run().ifPresent(this::logEnd);
+                run.run().ifPresent(ended -> log(ended, ended.state().text()));
             } finally {
                 runs.remove(run);
+                mustWatch.set(true);
             }
         });
         runs.put(run, thread);
         thread.start();
     }
 
-    private void logEnd(ReplayJob job) {
-        String result = job.state().text() + ": " + job.progress().summary();
+    private void log(ReplayJob job, String event) {
+        String result = event + ": " + job.progress().summary();
         log.record(
                 job.request().operator(),
                 "dlq replay --steps",
@@ -220,6 +282,7 @@ public final class ReplayJobs implements AutoCloseable {
     /** Leaves the jobs of this process as interrupted. */
     @Override
     public void close() {
+        Optional.ofNullable(watcher).ifPresent(PeriodicTask::close);
         runs.keySet().forEach(ReplayRun::cancel);
         try {
             awaitIdle(Duration.ofMillis(CLOSE_TIMEOUT_MS));

@@ -71,6 +71,11 @@ final class ReplayRun {
         this.savedStep = step;
     }
 
+    /** Thread-safe, because the id never changes. */
+    boolean isOf(ReplayJob other) {
+        return job.id().equals(other.id());
+    }
+
     /** Ends the run after its current call. Thread-safe. */
     void cancel() {
         cancelled.countDown();
@@ -83,7 +88,6 @@ final class ReplayRun {
                 save(runSteps(), "");
             } catch (InterruptedException e) {
                 save(State.INTERRUPTED, "");
-                Thread.currentThread().interrupt();
             } catch (RuntimeException e) {
                 return fail(e);
             }
@@ -219,7 +223,7 @@ final class ReplayRun {
                 return results;
             }
             if (cancelled.await(attempt, TimeUnit.SECONDS)) {
-                break;
+                throw new InterruptedException();
             }
             save(State.RUNNING, "");
         }

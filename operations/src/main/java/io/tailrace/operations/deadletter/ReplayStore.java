@@ -24,6 +24,7 @@ final class ReplayStore {
     /** Longer than a writer's transaction may stay open. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
+    private static final int TRANSACTION_TIMEOUT_MS = 60_000;
     private static final String JOB = "replay/job/";
     private static final String STEP = "replay/step/";
 
@@ -63,6 +64,7 @@ final class ReplayStore {
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
         settings.put(
                 ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.namespace().replayTransactionalId("job." + channel));
+        settings.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, TRANSACTION_TIMEOUT_MS);
         // A full step must fit the smallest topics.max-message-bytes.
         settings.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
         Writer writer = new Writer(KafkaClients.producer(settings));

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.ReplayJob.State;
@@ -17,12 +19,17 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -154,6 +161,83 @@ class ReplayJobsTest {
     }
 
     @Test
+    @Tag("long")
+    void restartedServerContinuesOnlyJobsOfServers() throws Exception {
+        dlq.addEvents(1, 1);
+        String ofCommandLine = start(EVENTS);
+        jobs.close();
+        end(jobs, ofCommandLine);
+        deadCommands(2);
+        jobs = otherProcess(Duration.ZERO).asServer();
+        String job = start(COMMANDS);
+        awaitPending(1);
+
+        try (ReplayJobs next = otherProcess(Duration.ZERO).asServer()) {
+            jobs.close();
+            tables.updateCommand(1, COMPLETE);
+            awaitPending(1);
+            tables.updateCommand(2, COMPLETE);
+
+            assertThat(end(next, job)).startsWith("DONE 2 succeeded");
+            assertThat(next.get(ofCommandLine).state()).isEqualTo(State.INTERRUPTED);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void serverContinuesJobOfKilledServer() throws Exception {
+        deadCommands(2);
+        String job = startOnServer();
+        jobs.close();
+        end(jobs, job);
+        storeAsKilledDuringStep(job);
+        tables.updateCommand(1, COMPLETE);
+
+        jobs = otherProcess(Duration.ofHours(1)).asServer();
+
+        awaitPending(1);
+        tables.updateCommand(2, COMPLETE);
+        assertThat(end(jobs, job)).startsWith("DONE 2 succeeded");
+    }
+
+    @Test
+    @Tag("long")
+    void serverTakesItsJobBackFromRefusedCommandLine() throws Exception {
+        deadCommands(1);
+        ReplaySelection selection = jobs.preview(COMMANDS, DeadLetterFilter.ALL).selection();
+        AtomicInteger calls = new AtomicInteger();
+        // The second call comes after the first check for a running job.
+        InstantSource startsBetweenChecks = () -> {
+            if (calls.incrementAndGet() == 2) {
+                startOnServer();
+            }
+            return Instant.now();
+        };
+        try (ReplayJobs second = new ReplayJobs(tables.config, admin, startsBetweenChecks.withZone(ZoneOffset.UTC))) {
+            assertThatThrownBy(() -> second.start(selection, false, "second", ""))
+                    .hasMessageContaining("already running");
+        }
+        tables.updateCommand(1, COMPLETE);
+
+        await().atMost(TIMEOUT)
+                .untilAsserted(() ->
+                        assertThat(jobs.list()).extracting(ReplayJob::state).containsExactly(State.DONE));
+    }
+
+    @Test
+    void killedWriterCannotOutlastReaders(Stack stack) {
+        KafkaConfig patient = new KafkaConfig(stack.bootstrapServers(), Map.of("transaction.timeout.ms", "900000"));
+        new ReplayStore(tables.config.with(patient)).takeOver(COMMANDS).close();
+
+        String id = tables.config.namespace().replayTransactionalId("job." + COMMANDS);
+        try (Admin kafka = stack.admin()) {
+            assertThat(AdminCalls.await(kafka.describeTransactions(List.of(id)).description(id))
+                            .transactionTimeoutMs())
+                    .isLessThan(ReplayStore.READ_TIMEOUT.toMillis());
+        }
+    }
+
+    @Test
     void previewCountsOutcomesAndFixesTheSelection() throws Exception {
         for (int n = 1; n <= 4; n++) {
             tables.insertCommand(n, "DEAD", null, "now()");
@@ -261,6 +345,13 @@ class ReplayJobsTest {
     private String start(String channel) {
         return jobs.start(jobs.preview(channel, DeadLetterFilter.ALL).selection(), false, "first", "")
                 .id();
+    }
+
+    private String startOnServer() {
+        jobs.asServer();
+        String id = start(COMMANDS);
+        awaitPending(1);
+        return id;
     }
 
     private void awaitPending(int count) {
