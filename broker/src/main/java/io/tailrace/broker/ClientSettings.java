@@ -1,6 +1,7 @@
 package io.tailrace.broker;
 
 import io.tailrace.contract.config.KafkaConfig;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -50,6 +51,20 @@ public final class ClientSettings {
 
     public static Map<String, Object> admin(KafkaConfig kafka) {
         return common(kafka);
+    }
+
+    /** Shortens Kafka's timeouts, so that an outage does not delay a report by minutes. The user's limit for calls wins. */
+    public static KafkaConfig withShortTimeouts(KafkaConfig kafka, Duration callTimeout) {
+        Map<String, String> properties = new HashMap<>(kafka.properties());
+        if (properties.putIfAbsent(
+                        AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Long.toString(callTimeout.toMillis()))
+                == null) {
+            // An admin client refuses a request timeout that exceeds the limit for calls.
+            properties.remove(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        }
+        properties.putIfAbsent(
+                AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, Long.toString(Math.min(5_000, callTimeout.toMillis())));
+        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles());
     }
 
     private static Map<String, Object> common(KafkaConfig kafka) {

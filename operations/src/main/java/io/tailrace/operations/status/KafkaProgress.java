@@ -60,7 +60,7 @@ public record KafkaProgress(
 
     /** @throws OperationFailedException if Kafka is unreachable or refuses a call */
     public static KafkaProgress read(TailraceConfig config, Clock clock) {
-        KafkaConfig kafka = StatusCollector.withShortTimeouts(config.kafka());
+        KafkaConfig kafka = ClientSettings.withShortTimeouts(config.kafka(), READ_TIMEOUT);
         Map<String, Object> settings = ClientSettings.consumer(kafka);
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 5);

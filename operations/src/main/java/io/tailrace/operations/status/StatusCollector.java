@@ -1,6 +1,7 @@
 package io.tailrace.operations.status;
 
 import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.CompactedTopicReader;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
@@ -23,7 +24,6 @@ import io.tailrace.postgres.Sql;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +42,8 @@ import org.apache.kafka.common.KafkaException;
  * yields a partial report. Thread-safe.
  */
 public final class StatusCollector {
+
+    private static final Duration KAFKA_TIMEOUT = Duration.ofSeconds(10);
 
     /** This and the following constants are the keys of {@link StatusReport#unknown}. */
     public static final String SLOT = "slot";
@@ -68,7 +70,7 @@ public final class StatusCollector {
 
     public StatusCollector(TailraceConfig config, Clock clock) {
         this.config = config;
-        this.kafka = withShortTimeouts(config.kafka());
+        this.kafka = ClientSettings.withShortTimeouts(config.kafka(), KAFKA_TIMEOUT);
         this.clock = clock;
     }
 
@@ -341,13 +343,5 @@ public final class StatusCollector {
                 return fallback;
             }
         }
-    }
-
-    /** Shortens Kafka's default timeouts, so that an outage does not delay the report by minutes. */
-    static KafkaConfig withShortTimeouts(KafkaConfig kafka) {
-        Map<String, String> properties = new HashMap<>(kafka.properties());
-        properties.putIfAbsent("default.api.timeout.ms", "10000");
-        properties.putIfAbsent("request.timeout.ms", "5000");
-        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles());
     }
 }

@@ -1,13 +1,13 @@
 package io.tailrace.operations.trace;
 
 import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.TopicSearch;
 import io.tailrace.broker.store.UnusableStateException;
-import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -29,7 +29,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -64,13 +63,7 @@ public final class RowTracer {
     private final Map<String, TableRows> tables = new ConcurrentHashMap<>();
 
     public RowTracer(TailraceConfig config, DeadLetterAdmin letters) {
-        KafkaConfig kafka = config.kafka();
-        Map<String, String> properties = new HashMap<>(kafka.properties());
-        if (!properties.containsKey("default.api.timeout.ms")) {
-            properties.put("default.api.timeout.ms", Long.toString(KAFKA_TIMEOUT.toMillis()));
-            properties.put("request.timeout.ms", Long.toString(KAFKA_TIMEOUT.toMillis()));
-        }
-        this.config = config.with(new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles()));
+        this.config = config.with(ClientSettings.withShortTimeouts(config.kafka(), KAFKA_TIMEOUT));
         this.letters = letters;
         this.lanes = new EventLanes(this.config);
     }

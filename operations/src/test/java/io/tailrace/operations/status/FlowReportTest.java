@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.DeadLetterFixture;
@@ -81,6 +82,15 @@ class FlowReportTest {
             assertThat(stages.get(1).rateSince(stages.get(0), Duration.ofMillis(500)))
                     .isEqualTo(2);
         }
+    }
+
+    @Test
+    void readsWithLongRequestTimeout(Stack stack) {
+        TailraceConfig config = DeadLetterFixture.config(
+                        stack.namespace(), stack.bootstrapServers(), "127.0.0.1", 1, "shop")
+                .with(new KafkaConfig(stack.bootstrapServers(), Map.of("request.timeout.ms", "60000")));
+
+        assertThat(router(config, Clock.systemUTC()).backlog()).contains(0L);
     }
 
     @Test
