@@ -1,10 +1,11 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.OperationsTopic;
 import io.tailrace.broker.TopicFollower;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
@@ -20,6 +21,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
@@ -30,8 +32,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
@@ -92,9 +92,7 @@ public final class OperatorLog {
                 .collect(Collectors.joining("\t"));
         // The clients' timeouts cover neither name resolution nor logins.
         FutureTask<Boolean> write = new FutureTask<>(() -> write(line), true);
-        Thread writer = new Thread(write, "tailrace-operator-log");
-        writer.setDaemon(true);
-        writer.start();
+        Daemons.start("tailrace-operator-log", write);
         try {
             write.get(WRITE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
@@ -127,11 +125,7 @@ public final class OperatorLog {
                 throw new KafkaException("topic " + topic + " is missing");
             }
         }
-        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(config.kafka()))) {
-            byte[] key = Bytes.utf8(PREFIX + UUID.randomUUID()).array();
-            AdminCalls.await(producer.send(
-                    new ProducerRecord<>(topic, 0, key, Bytes.utf8(line).array())));
-        }
+        new OperationsTopic(config).write(PREFIX, Map.of(UUID.randomUUID().toString(), line));
     }
 
     private static boolean acceptsConnections(String server) {
