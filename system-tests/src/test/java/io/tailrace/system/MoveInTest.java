@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.cli.movein.ChangeOver;
 import io.tailrace.cli.movein.ConnectorConfig;
 import io.tailrace.contract.StartRefused;
@@ -29,6 +30,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -252,6 +256,61 @@ class MoveInTest {
             assertThat(stack.reader().awaitCount(3, TIMEOUT, topic))
                     .map(record -> String.valueOf(TopicReader.header(record, "id")))
                     .containsExactly("1", "3", "2");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void refusesSecondConnectorOfMovedTable(Stack stack) throws Exception {
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
+            DebeziumWorker debezium = stoppedConnector(stack);
+            moveByAdvancingSlot(pipeline, debezium);
+            stack.execute("CREATE PUBLICATION second FOR TABLE events");
+            Files.writeString(
+                    directory.resolve("events.properties"),
+                    "slot.name=second\npublication.name=second",
+                    StandardOpenOption.APPEND);
+
+            assertThatThrownBy(() -> pipeline.run(debezium.moveIn("events")))
+                    .hasMessageContaining("was moved from slot " + debezium.slot("events"));
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void movedRowKeepsSecretsFromTraceAndItsBinaryKeyInReplay(Stack stack) throws Exception {
+        try (TestPipeline pipeline =
+                TestPipeline.migrated(stack, settings -> settings.secret("events", "*", "headers.*"))) {
+            DebeziumWorker debezium = stoppedConnector(stack);
+            stack.execute("ALTER TABLE events ALTER aggregateid TYPE bytea USING NULL, ADD part int, ADD token text");
+            Files.writeString(directory.resolve("events.properties"), """
+                    transforms.outbox.table.fields.additional.placement=part:partition,token:header
+                    key.converter=io.debezium.converters.BinaryDataConverter
+                    key.converter.delegate.converter.type=org.apache.kafka.connect.json.JsonConverter
+                    """, StandardOpenOption.APPEND);
+            String topic = stack.createTopic("orders", 1);
+            moveByAdvancingSlot(pipeline, debezium);
+            stack.execute("INSERT INTO events VALUES (1, 'orders', '\\xff00', 'v', 1, 's3cret')");
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            var letter = stack.reader()
+                    .awaitCount(1, TIMEOUT, pipeline.topics().deadLetters("events"))
+                    .get(0);
+            String trace = pipeline.run("trace --payload " + TopicReader.header(letter, "ce_id"));
+
+            pipeline.stop(PipelineStage.ROUTER);
+            try (Admin admin = stack.admin()) {
+                AdminCalls.await(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(2)))
+                        .all());
+            }
+            pipeline.start(PipelineStage.ROUTER).run("dlq replay --all");
+
+            var replayed = stack.reader().awaitCount(1, TIMEOUT, topic).get(0);
+            SoftAssertions.assertSoftly(all -> {
+                all.assertThat(trace).contains("dead").doesNotContain("s3cret");
+                all.assertThat(replayed.key()).containsExactly(0xff, 0);
+                all.assertThat(replayed.partition()).isOne();
+                all.assertThat(TopicReader.header(replayed, "token")).isEqualTo("s3cret");
+            });
         }
     }
 

@@ -56,7 +56,9 @@ public final class ChangeOver {
         this.table = OutboxTable.find(connection, connector);
         this.definition = table.define(connection, connector);
         checkInstallation(config);
-        if (!table.isMoved()) {
+        if (table.isMoved()) {
+            checkSameConnector();
+        } else {
             checkPublication();
             checkSlots(config.slot(), unrelatedSlots);
         }
@@ -133,6 +135,24 @@ public final class ChangeOver {
                 outbox,
                 table.qualified(),
                 connector.publication());
+    }
+
+    /** A second connector's options would replace the first one's, while its publication would stay on. */
+    private void checkSameConnector() throws SQLException {
+        Optional<String> other = Sql.first(
+                connection,
+                """
+                SELECT m.slot FROM %s m, pg_trigger t JOIN pg_proc f ON f.oid = t.tgfoid
+                 WHERE tgrelid = ?::regclass AND tgname = ? AND strpos(prosrc, m.id::text) > 0 AND m.slot <> ?""".formatted(definitions),
+                row -> row.getString(1),
+                table.qualified(),
+                OutboxTable.TRIGGER,
+                connector.slot());
+        if (other.isPresent()) {
+            throw new StartRefused(
+                    "%s was moved from slot %s, and only one connector of a table can be moved: pass that connector's file"
+                            .formatted(table.qualified(), other.get()));
+        }
     }
 
     private void checkPublication() throws SQLException {

@@ -29,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores the payload and secret headers that were omitted from an event's dead letter, so that it can be replayed.
@@ -152,10 +153,12 @@ final class PayloadRestorer implements AutoCloseable {
             return Optional.empty();
         }
         Headers.Builder headers = Headers.builder();
-        letter.headers().entries().forEach(entry -> {
-            Bytes secret = event.headers().text(entry.key()).map(Bytes::utf8).orElse(null);
-            headers.add(entry.key(), entry.value() == null ? secret : entry.value());
-        });
+        Map<String, @Nullable Bytes> stored = new HashMap<>();
+        event.headers().entries().forEach(entry -> stored.put(entry.key(), entry.value()));
+        letter.headers()
+                .entries()
+                .forEach(entry ->
+                        headers.add(entry.key(), entry.value() == null ? stored.get(entry.key()) : entry.value()));
         // The capture failure is resolved, so remove the stage. The reason stays until the row succeeds.
         headers.put(HeaderName.PAYLOAD, hasNoPayload ? "null" : "inline").remove(HeaderName.STAGE);
         return Optional.of(letter.with(headers.build(), payload));

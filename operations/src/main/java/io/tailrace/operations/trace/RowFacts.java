@@ -2,6 +2,7 @@ package io.tailrace.operations.trace;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretMask;
@@ -119,6 +120,10 @@ final class RowFacts {
     }
 
     private String payload(SecretPaths paths) {
+        // The outbox copy of a moved row also holds the columns that become headers.
+        if (!paths.isEmpty() && header(HeaderName.CE_TYPE).orElse("").startsWith(VerbatimHeaders.EVENT_NAME)) {
+            return SecretMask.REDACTED;
+        }
         for (StoredEvent copy : copies) {
             Bytes payload = copy.payload();
             if (payload != null && payload.length() <= MAX_PAYLOAD_BYTES) {
