@@ -79,7 +79,7 @@ public final class Console implements AutoCloseable {
         new CommandPages(backend).register(routes);
         new NamesPage(backend).register(routes);
         DeadLetterPages.register(routes, backend);
-        ReplayPages.register(routes, backend);
+        ReplayPages.register(routes, backend, options.readOnly());
         LogPage.register(routes, backend);
         RowPages rows = RowPages.register(routes, backend);
         new FlowPage(backend, rows).register(routes);

@@ -48,8 +48,11 @@ public final class ReplayPages {
         this.jobs = new ReplayJobs(backend.config(), backend.deadLetters(), backend.clock());
     }
 
-    public static void register(Routes routes, Backend backend) {
+    public static void register(Routes routes, Backend backend, boolean readOnly) {
         ReplayPages pages = new ReplayPages(backend);
+        if (!readOnly) {
+            pages.jobs.asServer();
+        }
         backend.onClose(pages.jobs::close);
         routes.page("replay", pages::preview);
         routes.page("replays", pages::replays);

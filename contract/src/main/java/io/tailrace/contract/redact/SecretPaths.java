@@ -2,6 +2,7 @@ package io.tailrace.contract.redact;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.record.Bytes;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -137,7 +138,15 @@ public final class SecretPaths {
         return SecretMask.of(values);
     }
 
+    /** The header of a moved row matches by the name that it has at its destination. */
     public boolean isSecretHeader(String key) {
+        String name = key.startsWith(VerbatimHeaders.HEADER_PREFIX)
+                ? key.substring(VerbatimHeaders.HEADER_PREFIX.length())
+                : key;
+        return isListed(key) || isListed(name);
+    }
+
+    private boolean isListed(String key) {
         return !headerNames.isEmpty()
                 && !HeaderName.isReserved(key)
                 && (headerNames.contains(SecretPath.ANY) || headerNames.contains(key.toLowerCase(Locale.ROOT)));

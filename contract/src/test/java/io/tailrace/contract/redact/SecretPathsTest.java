@@ -150,6 +150,15 @@ class SecretPathsTest {
     }
 
     @Test
+    void redactsHeaderOfMovedRow() {
+        Headers headers =
+                Headers.builder().add("verbatim-header-token", Bytes.utf8("t")).build();
+
+        assertThat(SecretPaths.of(List.of("headers.token")).redact(headers).entries())
+                .containsExactly(new Headers.Entry("verbatim-header-token", null));
+    }
+
+    @Test
     void neverExposesTheStartOfALongSecret() {
         String secret = "4711" + "k".repeat(200_000);
         SecretMask mask =
