@@ -105,9 +105,9 @@ class ExecutorOutageTest {
         }
     }
 
-    /** This is not an outage, because other statements succeed. */
+    /** As with one full tablespace: other statements succeed, so only this row waits. */
     @Test
-    void diskFullInOnlyOneHandlerUsesAttempt(Stack stack) throws Exception {
+    void diskFullInOnlyOneHandlerUsesNoAttempt(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CommandExecutor executor = shop.executor(
                     EffectHandlers.handler("report", command -> {
@@ -117,7 +117,7 @@ class ExecutorOutageTest {
                     EffectHandlers.succeeding("ship"));
             UUID report = shop.sendDue("report", "o-1");
             UUID other = shop.sendDue("ship", "o-2");
-            assertThat(shop.repliesTo(report, 1).get(0)).containsEntry("tailrace-attempt", "1");
+            assertThat(shop.repliesTo(report, 1).get(0)).containsEntry("tailrace-attempt", "0");
             shop.awaitStatus(other, "COMPLETED");
             assertThat(executor.health().isReady()).isTrue();
         }

@@ -37,7 +37,7 @@ public enum HandlerErrorKind {
     CONFLICT,
     /**
      * Uses no attempt if another connection confirms the outage, up to {@link #MAX_CONFLICTS} consecutive times. The
-     * limit catches a handler that itself exhausts locks or disk space on every run.
+     * limit catches a handler that itself exhausts locks or memory on every run. See also {@link #isDiskFull}.
      */
     OUTAGE,
     /** The connection was lost. Uses no attempt; the next claim finds the row's state. */
@@ -80,6 +80,12 @@ public enum HandlerErrorKind {
      */
     public static boolean requiresNewConnection(Throwable thrown) {
         return findSqlCause(thrown, error -> "0A000".equals(error.getSQLState()))
+                .isPresent();
+    }
+
+    /** Returns whether a disk is full. That may be a single tablespace, which a check on another connection misses. */
+    public static boolean isDiskFull(Throwable thrown) {
+        return findSqlCause(thrown, error -> "53100".equals(error.getSQLState()))
                 .isPresent();
     }
 

@@ -59,6 +59,9 @@ record FailurePolicy(
 
     private static final RetryTime MISSING_PRIVILEGE_RETRY = RetryTime.after(Duration.ofSeconds(10));
 
+    /** Long, because the handler itself may fill the disk at every run. */
+    private static final RetryTime DISK_FULL_RETRY = RetryTime.after(Duration.ofMinutes(1));
+
     /**
      * Decides after an unsuccessful run.
      *
@@ -207,6 +210,9 @@ record FailurePolicy(
         }
         if (thrown instanceof CommandRejected) {
             return new RowDecision.MarkDead(1, Reason.REJECTED, errorDetails);
+        }
+        if (HandlerErrorKind.isDiskFull(thrown)) {
+            return new RowDecision.Wait(0, DISK_FULL_RETRY, errorDetails, Outcome.UNAVAILABLE);
         }
         return HandlerErrorKind.missingGrant(thrown).map(this::awaitGrant).orElseGet(() -> retryOrGiveUp(errorDetails));
     }

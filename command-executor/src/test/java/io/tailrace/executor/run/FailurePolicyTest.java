@@ -125,15 +125,15 @@ class FailurePolicyTest {
         assertThat(policy(0, 0).mayBeOutage(new SQLException("temp_file_limit", "53400")))
                 .isFalse();
         assertThat(policy(0, 0).mayBeOutage(null)).isFalse();
-        // If the database check finds no outage, the error uses an attempt.
-        assertThat(decide(null, full, policy(0, 0)))
+        // If the database check finds no outage, only a full disk still uses no attempt.
+        assertThat(decide(null, locks, policy(0, 0)))
                 .isInstanceOfSatisfying(
                         RowDecision.Wait.class,
                         wait -> assertThat(wait.attemptsUsed()).isEqualTo(1));
         assertThat(policy(0, 0).afterCommitFailure(full))
                 .isInstanceOfSatisfying(
                         RowDecision.Wait.class,
-                        wait -> assertThat(wait.attemptsUsed()).isEqualTo(1));
+                        wait -> assertThat(wait.attemptsUsed()).isZero());
     }
 
     @Test
