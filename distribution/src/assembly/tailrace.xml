@@ -47,6 +47,10 @@
         <include>CHANGELOG.md</include>
         <include>docs/**/*.md</include>
         <include>deploy/alerts.yml</include>
+        <include>examples/*/pom.xml</include>
+        <include>examples/*/src/**</include>
+        <include>examples/node/*.js</include>
+        <include>examples/node/*.json</include>
       </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
