@@ -151,6 +151,7 @@ public final class DevVerb extends Verb {
 
                 Console     %s
                 PostgreSQL  %s
+                JDBC        %s
                 Kafka       kcat -b %s -L
                 Metrics     %s
                 Executor    %s
@@ -169,6 +170,7 @@ public final class DevVerb extends Verb {
                 data,
                 console,
                 psql,
+                stack.postgres().jdbcUrl(config.source().database()),
                 kafka,
                 metricsAddress(config.http()),
                 noExecutor
