@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
@@ -24,10 +25,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,6 +82,46 @@ class RouterFaultsTest {
             await().atMost(TIMEOUT).until(() -> stack.topics().contains(ns + ".events.sales"));
             stack.reader().awaitCount(20, TIMEOUT, ns + ".events.sales");
             awaitReady(router);
+        }
+    }
+
+    /** The copy shares the event's transaction, so every attempt would abort that of all other rows too. */
+    @Test
+    void eventWhoseAuditCopyIsRejectedBecomesDeadLetter(Stack stack) throws Exception {
+        String ns = stack.namespace();
+        String feed = ns + ".audit-feed";
+        String destination = stack.createTopic("events.sales", 1);
+        try (OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state);
+                RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
+            router.start();
+            awaitReady(router);
+            lowerSizeLimit(stack, feed, 5_000);
+            raw.inTransaction(() -> {
+                raw.event("refused", "sales.order-placed", "k", incompressible(50_000));
+                raw.event("after", "sales.order-placed", "k");
+            });
+
+            ConsumerRecord<byte[], byte[]> dead =
+                    stack.reader().awaitCount(1, TIMEOUT, ns + ".events.dlq").get(0);
+            assertThat(TopicReader.header(dead, "ce_id")).isEqualTo("refused");
+            assertThat(TopicReader.header(dead, "tailrace-error-message")).contains(feed + " refused the record");
+            for (String topic : List.of(destination, feed)) {
+                assertThat(stack.reader().awaitCount(1, TIMEOUT, topic))
+                        .extracting(record -> TopicReader.header(record, "ce_id"))
+                        .containsExactly("after");
+            }
+        }
+    }
+
+    private static void lowerSizeLimit(Stack stack, String topic, int bytes) throws Exception {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        ConfigEntry limit = new ConfigEntry("max.message.bytes", Integer.toString(bytes));
+        try (Admin admin = stack.admin()) {
+            AlterConfigOp set = new AlterConfigOp(limit, AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(Map.of(resource, List.of(set))).all().get();
+            await().atMost(TIMEOUT)
+                    .until(() -> AdminCalls.topicSetting(admin, topic, limit.name()).stream()
+                            .anyMatch(value -> value == bytes));
         }
     }
 

@@ -168,12 +168,9 @@ public final class RoutingDecider {
     }
 
     private RoutingDecision preflight(List<Target> targets, Route route, AttemptContext context) {
-        for (Target target : targets) {
-            Optional<BrokerRejection> rejection = destinations.rejectionOf(target.record());
-            if (rejection.isPresent()) {
-                return retryOrDeadLetter(
-                        rejection.get().reason(), rejection.get().message(), route.retry(), context);
-            }
+        Optional<BrokerRejection> rejection = findRejection(targets, route, context.routes());
+        if (rejection.isPresent()) {
+            return retryOrDeadLetter(rejection.get().reason(), rejection.get().message(), route.retry(), context);
         }
         for (Target target : targets) {
             Optional<RoutingDecision> wait = checkAvailability(target, route.retry(), context);
@@ -190,6 +187,21 @@ public final class RoutingDecider {
             records.add(target.record());
         }
         return new Publish(records, route.audited());
+    }
+
+    /** Returns the broker's earlier rejection of one of the event's records, including its copy on the audit feed. */
+    private Optional<BrokerRejection> findRejection(List<Target> targets, Route route, RoutingTable table) {
+        for (Target target : targets) {
+            Optional<BrokerRejection> rejection = destinations.rejectionOf(target.record());
+            if (rejection.isPresent()) {
+                return rejection;
+            }
+        }
+        // The topic and Tailrace's own headers identify a record, and redaction never changes those.
+        Headers headers = targets.get(0).record().headers();
+        return route.audited()
+                ? destinations.rejectionOf(new OutgoingRecord(table.auditFeed(), null, null, headers))
+                : Optional.empty();
     }
 
     private Optional<RoutingDecision> checkAvailability(Target target, RetryPolicy policy, AttemptContext context) {

@@ -40,6 +40,7 @@ public final class RoutingTable {
     private final RoutesConfig config;
     private final RetryPolicy retry;
     private final Topics topics;
+    private final String auditFeed;
     private final List<String> subscriptions;
 
     private RoutingTable(RoutesConfig config, RetryPolicy retry, Topics topics, List<String> subscriptions) {
@@ -47,6 +48,7 @@ public final class RoutingTable {
         this.config = config;
         this.retry = retry;
         this.topics = topics;
+        this.auditFeed = topics.auditFeed();
         this.subscriptions = List.copyOf(subscriptions);
     }
 
@@ -79,6 +81,10 @@ public final class RoutingTable {
                 ? Optional.of(new Route(
                         List.of(topic), PartitionKey.ORDERING_KEY, retry, config.onDeadLetter(), false, Route.DEFAULT))
                 : Optional.empty();
+    }
+
+    String auditFeed() {
+        return auditFeed;
     }
 
     /** The default retry policy, for events with no matching rule or an invalid name. */
