@@ -67,6 +67,22 @@ class DestinationMonitorTest {
         }
     }
 
+    /** Each attempt writes the waiting row to the store and its changelog again. */
+    @Test
+    void recheckDelayGrowsToOneSecondWhileDestinationIsUnchecked(Stack stack) {
+        String unchecked = stack.namespace() + ".unchecked";
+        Admin closedAdmin = stack.admin();
+        closedAdmin.close();
+        try (DestinationMonitor monitor = monitor(stack, closedAdmin, closedAdmin)) {
+            assertThat(monitor.recheckDelayMillis(unchecked)).isEqualTo(10);
+            assertThat(monitor.of(unchecked).state()).isEqualTo(DestinationStatus.State.UNKNOWN);
+
+            await().atMost(TIMEOUT).until(() -> monitor.recheckDelayMillis(unchecked) >= 1_000);
+
+            assertThat(monitor.recheckDelayMillis(unchecked)).isEqualTo(1_000);
+        }
+    }
+
     private DestinationMonitor monitor(Stack stack, Admin admin, Admin creationAdmin) {
         TailraceConfig config = RouterTestConfigs.of(
                 stack.namespace(),

@@ -1,0 +1,46 @@
+package io.tailrace.cli.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.runtime.parts.PartType;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests how long a process may take to stop. */
+@RealParts
+class TailraceServiceTest {
+
+    /** A signal can arrive during the start, so the limit is raised before it. The empty database ends the run there. */
+    @Test
+    void processWaitsLongerThanExecutorStopTimeout(Stack stack, @TempDir Path directory) throws Exception {
+        String yaml =
+                """
+                namespace: %s
+                source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, sslmode: disable}
+                kafka: {bootstrap-servers: "%s"}
+                topics: {partitions: 1, replication: 1, min-insync-replicas: 1}
+                executor: {stop-timeout: 60s}
+                http: {enabled: false}
+                """.formatted(stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers());
+        ConfigOption file = ConfigOption.of(Files.writeString(directory.resolve("tailrace.yml"), yaml));
+        TailraceService service = new TailraceService(file.read(), Set.of(PartType.EXECUTOR), HandlerJars.NONE, file);
+
+        try (GracefulShutdown shutdown = GracefulShutdown.install()) {
+            assertThatThrownBy(() -> service.run(shutdown, new PrintWriter(Writer.nullWriter()), () -> {}))
+                    .isInstanceOf(StartRefused.class);
+
+            assertThat(shutdown.stopTimeout()).isGreaterThan(Duration.ofSeconds(60));
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package io.tailrace.operations.upkeep;
+
+import static io.tailrace.operations.TableFixture.id;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.RetentionConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code retention.dead: 0s}, which keeps dead letters forever. */
+@RealParts
+class RetentionWithoutExpiryTest {
+
+    @Test
+    void purgesFinishedInboxRowsAndKeepsThoseOfDeadLetters(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        TailraceConfig config = tables.config
+                .subscribing(List.of(new SubscriptionConfig("billing", List.of("a.thing"))))
+                .with(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(1)));
+        tables.insertCompletedInbox(1, "8 days");
+        tables.insertCompletedInbox(2, "6 days");
+        tables.insertDeadInbox("billing", 3, "400 days");
+        new DeadLetterFixture(config).addAged("billing", id(3), "k", Duration.ofDays(400));
+        UpkeepMetrics metrics = new UpkeepMetrics(new SimpleMeterRegistry(), "shop", config.channels(), () -> true);
+
+        try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
+                Connection connection = stack.connect()) {
+            new RetentionJob(config, metrics, InstantSource.system())
+                    .runPass(connection, StoppableSleep.stoppedBy(new CountDownLatch(1)));
+        }
+
+        assertThat(tables.rows()).containsExactly(2, 3);
+        assertThat(tables.inboxColumn(3, "status")).isEqualTo("DEAD");
+        assertThat(new DeadLetterAdmin(config).list("billing", DeadLetterFilter.ALL))
+                .extracting(DeadLetter::rowId)
+                .containsExactly(id(3));
+    }
+}
