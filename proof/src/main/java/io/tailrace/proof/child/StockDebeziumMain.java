@@ -56,7 +56,8 @@ public final class StockDebeziumMain implements ChangeConsumer<RecordChangeEvent
 
     private StockDebeziumMain(ParentChannel parent, TailraceConfig config) {
         this.parent = parent;
-        this.mapper = new ChangeMapper(CaptureSettingsFactory.of(config, WalPosition.FIRST_EPOCH, config.topics().maxMessageBytes()));
+        this.mapper = new ChangeMapper(CaptureSettingsFactory.of(
+                config, WalPosition.FIRST_EPOCH, config.topics().maxMessageBytes()));
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
         settings.put("linger.ms", 5);
         this.producer = new KafkaProducer<>(settings);
