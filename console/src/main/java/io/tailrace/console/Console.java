@@ -52,7 +52,7 @@ public final class Console implements AutoCloseable {
     private final Map<String, Function<Request, Routes.ActionResult>> actions = new HashMap<>();
 
     /** The result of each browser's last action, by token, until it is shown. */
-    private final Map<String, String> notices = new ConcurrentHashMap<>();
+    private final Map<String, Routes.ActionResult> notices = new ConcurrentHashMap<>();
 
     private final ConsoleOptions options;
     private final Backend backend;
@@ -124,7 +124,7 @@ public final class Console implements AutoCloseable {
         tokens.put(CsrfToken.NAME, token.value());
         Visit visit = new Visit(request, options.readOnly(), tokens);
         // Another tab's refresh must not take the notice.
-        Optional<String> notice = request.header("x-refresh").isPresent()
+        Optional<Routes.ActionResult> notice = request.header("x-refresh").isPresent()
                 ? Optional.empty()
                 : Optional.ofNullable(notices.remove(token.value()));
         return Response.of(200, "text/html", layout.render(visit, page.apply(visit), notice));
@@ -154,7 +154,7 @@ public final class Console implements AutoCloseable {
             if (notices.size() >= MAX_NOTICES) {
                 notices.clear();
             }
-            notices.put(token.value(), result.notice());
+            notices.put(token.value(), result);
             return Response.redirect(result.address());
         } finally {
             backend.invalidate();

@@ -2,6 +2,7 @@
 'use strict';
 
 const REFRESH_MS = 5000;
+const RUNNING_MS = 1000;
 const LOADING_MS = 500;
 const TIMEOUT_MS = 10000;
 
@@ -63,12 +64,28 @@ main.addEventListener('pointermove', (event) => {
   if (event.target.closest('form[method=post]')) pointedAt = Date.now();
 });
 
+// Rounds down to one unit, as the server does for durations.
+function showAges(page) {
+  for (const time of page.querySelectorAll('time')) {
+    const seconds = (Date.now() - Date.parse(time.dateTime)) / 1000;
+    const [unit, size] = [['days', 86400], ['h', 3600], ['min', 60]].find(([, each]) => Math.abs(seconds) >= 2 * each) ?? ['s', 1];
+    const age = `${Math.floor(Math.abs(seconds) / size).toLocaleString('en')} ${unit}`;
+    if (!Number.isNaN(seconds)) time.dataset.age = seconds <= -1 ? `in ${age}` : `${age} ago`;
+  }
+}
+
+function delay() {
+  if (isLoading()) return LOADING_MS;
+  return main.querySelector('[data-running]') ? RUNNING_MS : REFRESH_MS;
+}
+
 function schedule() {
+  showAges(main);
   pause.hidden = !('live' in main.dataset);
   setTimeout(async () => {
     if (!document.hidden && (isLoading() || isLive())) await refresh();
     schedule();
-  }, isLoading() ? LOADING_MS : REFRESH_MS);
+  }, delay());
 }
 
 pause.addEventListener('click', () => {

@@ -201,12 +201,13 @@ public final class CommandPages {
         DomContent at = label(
                 span("Due time in UTC"),
                 input().withType("datetime-local").withName("at").isRequired());
-        return div(dl(
-                        Ui.fact("Id", Ui.rowLink(row.id().toString())),
-                        Ui.fact("Name", nameLink(source, row.name())),
-                        Ui.fact("Key", text(row.orderingKey().orElse(""))),
-                        Ui.fact("Status", text(row.status().text())),
-                        Ui.fact("Run at", text(row.timing().runAt()))))
+        return div(dl().withClass("card")
+                        .with(
+                                Ui.fact("Id", Ui.rowLink(row.id().toString())),
+                                Ui.fact("Name", nameLink(source, row.name())),
+                                Ui.fact("Key", text(row.orderingKey().orElse(""))),
+                                Ui.fact("Status", text(row.status().text())),
+                                Ui.fact("Run at", text(row.timing().runAt()))))
                 .condWith(
                         row.status() == CommandInfo.Status.PENDING && !visit.readOnly(),
                         visit.action("command-run-now", "Run now", fields),
@@ -241,7 +242,9 @@ public final class CommandPages {
             default -> "was not changed: " + result.text();
         };
         return new Routes.ActionResult(
-                Ui.address("commands", source.with(listFilter(request))), "Command " + id + " " + outcome + ".");
+                Ui.address("commands", source.with(listFilter(request))),
+                "Command " + id + " " + outcome + ".",
+                result == CommandAdmin.ActionResult.OK);
     }
 
     /** Forms carry the list's filter, so that an action returns to the same list. */

@@ -164,7 +164,7 @@ public final class DeadLetterPages {
         return visit.readOnly()
                 ? button("Preview replay", query, "replay")
                 : each(
-                        button("Replay" + suffix, query, "replay"),
+                        a("Replay" + suffix).withHref(query.address("replay")).withClasses("button", "primary"),
                         button("Skip" + suffix, query, "skip"),
                         button("Discard" + suffix, query, "discard"));
     }

@@ -2,11 +2,13 @@ package io.tailrace.console.pages;
 
 import static j2html.TagCreator.div;
 import static j2html.TagCreator.dl;
+import static j2html.TagCreator.each;
 import static j2html.TagCreator.h2;
 import static j2html.TagCreator.li;
 import static j2html.TagCreator.ol;
 import static j2html.TagCreator.p;
 import static j2html.TagCreator.text;
+import static j2html.TagCreator.ul;
 
 import io.tailrace.console.data.Backend;
 import io.tailrace.console.data.Snapshot;
@@ -15,12 +17,17 @@ import io.tailrace.console.web.Routes;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
+import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.command.PendingCommands.NameCounts;
 import io.tailrace.operations.command.PendingCommands.Scan;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.status.FlowReport;
 import io.tailrace.operations.status.FlowReport.Stage;
 import io.tailrace.operations.status.FlowReport.State;
@@ -40,6 +47,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
@@ -52,6 +60,8 @@ public final class FlowPage {
     /** For each source and kind of finding. */
     private static final int MAX_FINDINGS = 5;
 
+    private static final int MAX_CAUSES = 3;
+
     private final Backend backend;
     private final RowPages rows;
     private final TailraceConfig config;
@@ -62,9 +72,28 @@ public final class FlowPage {
             FlowPage::seconds,
             Snapshot.Pace.DATABASE.max().plusMinutes(1));
     private final AtomicReference<Optional<KafkaProgress>> previous = new AtomicReference<>(Optional.empty());
+    private final Map<String, Causes> causes = new ConcurrentHashMap<>();
 
     /** @param rates by stage name; empty without a recent earlier sample */
     private record Sample(KafkaProgress progress, Map<String, Double> rates) {}
+
+    /** The largest groups of a catalog. Viewers share them, because grouping reads every dead letter. */
+    private static final class Causes {
+        private final DeadLetterCatalog catalog;
+        private final List<Group> largest;
+
+        Causes(DeadLetterCatalog catalog) {
+            this.catalog = catalog;
+            this.largest = catalog.groups(DeadLetterFilter.ALL).stream()
+                    .limit(MAX_CAUSES)
+                    .toList();
+        }
+
+        @SuppressWarnings("ReferenceEquality") // Comparing the contents would read every dead letter too.
+        boolean isOf(DeadLetterCatalog other) {
+            return catalog == other;
+        }
+    }
 
     public FlowPage(Backend backend, RowPages rows) {
         this.rows = rows;
@@ -94,7 +123,7 @@ public final class FlowPage {
         Map<String, Double> rates = sample.map(Sample::rates).orElse(Map.of());
 
         List<DomContent> findings = new ArrayList<>();
-        report.culprits().stream().skip(1).map(FlowPage::cause).forEach(findings::add);
+        report.culprits().stream().skip(1).map(FlowPage::culprit).forEach(findings::add);
         addKeys(visit, findings);
         config.channels().forEach(channel -> addDeadLetters(visit, channel, findings));
         SourceChoice.all(backend).forEach(source -> addPauses(visit, source, findings));
@@ -104,7 +133,7 @@ public final class FlowPage {
                 "Flow",
                 List.of("status"),
                 headline(report),
-                ol().withClass("cards").with(report.stages().stream().map(stage -> card(stage, rates))),
+                flow(report.stages(), rates),
                 div().condWith(!findings.isEmpty(), h2("Needs an operator")).with(findings),
                 h2("History"),
                 div(rate.render(now), lag.render(now), lateness.render(now)).withClass("cards"),
@@ -155,22 +184,36 @@ public final class FlowPage {
 
     private static DomContent headline(FlowReport report) {
         if (!report.culprits().isEmpty()) {
-            return cause(report.culprits().get(0));
+            return culprit(report.culprits().get(0));
         }
         return report.stages().stream().anyMatch(stage -> stage.state() == State.UNKNOWN)
                 ? Ui.notice(Tone.MUTED, text("The state of some parts is not known."))
                 : Ui.notice(Tone.GOOD, text("No part is stopped or behind."));
     }
 
-    private static DomContent cause(Stage stage) {
+    private static DomContent culprit(Stage stage) {
         return Ui.notice(tone(stage.state()), text(stage.cause()));
+    }
+
+    /** The stages are one engine for each source, the router, and the executors. */
+    private DomContent flow(List<Stage> stages, Map<String, Double> rates) {
+        int router = config.sources().size();
+        return ol(
+                        column("Capture from PostgreSQL", stages.subList(0, router), rates),
+                        column("Route and schedule", stages.subList(router, router + 1), rates),
+                        column("Run handlers", stages.subList(router + 1, stages.size()), rates))
+                .withClass("flow");
+    }
+
+    private static DomContent column(String task, List<Stage> stages, Map<String, Double> rates) {
+        return li(div(task).withClass("muted"), each(stages, stage -> card(stage, rates)));
     }
 
     private static DomContent card(Stage stage, Map<String, Double> rates) {
         Tone tone = tone(stage.state());
         // An idle engine's age is that of its last heartbeat.
         String bound = stage.backlog().isEmpty() ? "at most " : "";
-        return li(
+        return div(
                         h2(
                                 text(stage.name() + " "),
                                 Ui.badge(tone, stage.state().text())),
@@ -212,11 +255,29 @@ public final class FlowPage {
     }
 
     private void addDeadLetters(Visit visit, String channel, List<DomContent> findings) {
-        int count = visit.read(backend.letters(channel)).map(List::size).orElse(0);
-        if (count > 0) {
+        visit.read(backend.letters(channel)).filter(all -> !all.isEmpty()).ifPresent(all -> {
+            int count = all.size();
+            List<Group> groups = causes.compute(
+                            channel, (any, last) -> last != null && last.isOf(all) ? last : new Causes(all))
+                    .largest;
             String label = Ui.count(count) + (count == 1 ? " dead letter in " : " dead letters in ") + channel;
-            findings.add(Ui.notice(Tone.BAD, Ui.link(label, "dead-letters", Map.of("channel", channel))));
-        }
+            findings.add(Ui.notice(
+                    Tone.BAD,
+                    Ui.link(label, "dead-letters", Map.of("channel", channel)),
+                    ul(each(groups, FlowPage::cause))));
+        });
+    }
+
+    private static DomContent cause(Group group) {
+        DeadLetter letter = group.latest();
+        String error = letter.errorSummary().isEmpty() ? letter.reason() : letter.errorSummary();
+        return li(
+                text(Ui.count(group.count()) + " × "),
+                Ui.link(
+                        SafeText.of(letter.name()),
+                        "dead-letters",
+                        new LetterQuery(Map.of()).narrowedTo(group).parameters()),
+                text(": " + SafeText.of(error)));
     }
 
     private void addPauses(Visit visit, SourceChoice source, List<DomContent> findings) {

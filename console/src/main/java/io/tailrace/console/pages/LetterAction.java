@@ -94,7 +94,8 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
         if (letters.isEmpty() || !checksum(letters).equals(confirmed)) {
             return new Routes.ActionResult(
                     query.address(verb),
-                    "Nothing was changed, because these dead letters changed after you saw them. Check them again.");
+                    "Nothing was changed, because these dead letters changed after you saw them. Check them again.",
+                    false);
         }
         // A row that fails again keeps its letter id, but leaves the window.
         DeadLetterFilter exact = DeadLetterFilter.ofRows(
@@ -108,8 +109,11 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
                     exact,
                     new OperatorRequest(UUID.randomUUID().toString(), request.user(), false).because(why));
             result = channel + ": " + report.summary();
+            String obstacle = firstObstacle(report);
             return new Routes.ActionResult(
-                    Ui.address("dead-letters", Map.of()), caption + " in " + result + "." + firstObstacle(report));
+                    Ui.address("dead-letters", Map.of()),
+                    caption + " in " + result + "." + obstacle,
+                    obstacle.isEmpty());
         } finally {
             new OperatorLog(backend.config())
                     .record(request.user(), "dlq " + verb, String.join(" ", query.command()), result, why);

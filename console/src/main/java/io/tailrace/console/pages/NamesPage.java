@@ -2,6 +2,7 @@ package io.tailrace.console.pages;
 
 import static j2html.TagCreator.div;
 import static j2html.TagCreator.each;
+import static j2html.TagCreator.h2;
 import static j2html.TagCreator.label;
 import static j2html.TagCreator.option;
 import static j2html.TagCreator.select;
@@ -90,14 +91,14 @@ public final class NamesPage {
                 Ui.field(visit.request(), "Why", "why"));
         return div(
                 source.heading(),
-                div(pause).withClass("filters"),
                 visit.show(
                         pauses(backend, source.config()),
                         all -> Ui.table(
-                                List.of("Name", "Channel", "State", "Waiting", "Since", "By", "Why"),
+                                List.of("Name", "Channel", "State", "Waiting", "Since", "By", "Why", "Actions"),
                                 all,
                                 paused -> cells(visit, source, paused),
-                                "No name is paused, broken or without a handler.")));
+                                "No name is paused, broken or without a handler.")),
+                visit.readOnly() ? text("") : div(h2("Pause a name"), pause));
     }
 
     private static List<DomContent> cells(Visit visit, SourceChoice source, PausedName paused) {
@@ -109,15 +110,15 @@ public final class NamesPage {
                 text(paused.channel()),
                 each(
                         Ui.badge(paused.tone(), pause.kind().text()),
-                        div(paused.meaning()).withClass("muted"),
-                        visit.action(
-                                "name-resume",
-                                "Resume",
-                                source.with(Map.of("channel", paused.channel(), "name", pause.name())))),
+                        div(paused.meaning()).withClass("muted")),
                 text(Ui.count(pause.rows())),
                 Ui.time(Instant.parse(pause.since())),
                 text(pause.by().orElse("")),
-                text(pause.note().orElse("")));
+                text(pause.note().orElse("")),
+                visit.action(
+                        "name-resume",
+                        "Resume",
+                        source.with(Map.of("channel", paused.channel(), "name", pause.name()))));
     }
 
     private Routes.ActionResult change(Request request, boolean isPause) {
@@ -137,11 +138,12 @@ public final class NamesPage {
         String target = (isCommands ? name : channel + " " + name) + source.suffix();
         boolean isChanged = isPause ? admin.pause(name, request.user(), why) : admin.resume(name);
         if (!isChanged) {
-            return new Routes.ActionResult("./names", target + (isPause ? " was already paused." : " was not paused."));
+            return new Routes.ActionResult(
+                    "./names", target + (isPause ? " was already paused." : " was not paused."), false);
         }
         String action = (isCommands ? "commands" : "subscriptions") + (isPause ? " pause" : " resume");
         String result = isPause ? "paused" : "resumed";
         new OperatorLog(backend.config()).record(request.user(), action, target, result, why);
-        return new Routes.ActionResult("./names", target + " is " + result + ".");
+        return new Routes.ActionResult("./names", target + " is " + result + ".", true);
     }
 }

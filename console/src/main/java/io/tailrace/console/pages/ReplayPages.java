@@ -1,6 +1,9 @@
 package io.tailrace.console.pages;
 
+import static j2html.TagCreator.dd;
+import static j2html.TagCreator.div;
 import static j2html.TagCreator.dl;
+import static j2html.TagCreator.dt;
 import static j2html.TagCreator.each;
 import static j2html.TagCreator.h2;
 import static j2html.TagCreator.input;
@@ -75,10 +78,10 @@ public final class ReplayPages {
     private static ActionResult act(Request request, String notice, Function<Request, ReplayJob> action) {
         try {
             return new ActionResult(
-                    Ui.address("replays", Map.of("id", action.apply(request).id())), notice);
+                    Ui.address("replays", Map.of("id", action.apply(request).id())), notice, true);
         } catch (OperationFailedException refusal) {
             return new ActionResult(
-                    Ui.address("replays", Map.of()), "Nothing was changed: " + refusal.getMessage() + ".");
+                    Ui.address("replays", Map.of()), "Nothing was changed: " + refusal.getMessage() + ".", false);
         }
     }
 
@@ -99,12 +102,12 @@ public final class ReplayPages {
         List<ReplayPreview> previews = visit.read(snapshot).orElse(List.of());
         if (previews.stream().noneMatch(preview -> preview.takenAt().isAfter(now.minus(MAX_PREVIEW_AGE)))) {
             return Page.live(
-                    "Replay",
+                    "Replay preview",
                     command,
                     p(text("Checking what a replay would do. "), Ui.link("Reload", "replay", query.parameters())));
         }
         return Page.still(
-                "Replay",
+                "Replay preview",
                 command,
                 previews.stream().allMatch(ReplayPreview::isEmpty)
                         ? p("No dead letters match.")
@@ -117,8 +120,10 @@ public final class ReplayPages {
         String channel = preview.selection().channel();
         int notInPlace = preview.late() + preview.maybeLate();
         DomContent strict = label(
-                input().withType("checkbox").withName("strict").withValue("true"),
-                text(" Strict: leave out rows that are or may be late (%s now)".formatted(Ui.number(notInPlace))));
+                        input().withType("checkbox").withName("strict").withValue("true"),
+                        text(" Strict: leave out rows that are or may be late (%s now)"
+                                .formatted(Ui.number(notInPlace))))
+                .withClass("choice");
         DomContent start = each(
                 p(
                         "Fix the cause first. The replay goes in steps of 1, 10, 100 and then all, and stops when a row fails again."),
@@ -130,31 +135,37 @@ public final class ReplayPages {
                         "replay",
                         "Start replay",
                         Map.of("selection", preview.selection().encode()),
-                        Ui.field(visit.request(), "Why", "why"),
-                        strict));
+                        strict,
+                        Ui.field(visit.request(), "Why", "why")));
         return each(
-                h2(channel),
+                h2(preview.selection().summary()),
                 p(Ui.link(
                         "Show these dead letters",
                         "letters",
                         query.with("channel", channel).parameters())),
-                dl(
-                        count("In place", preview.inPlace(), "No newer row of their key was delivered."),
-                        count("Late", preview.late(), "Newer rows of their key were already delivered."),
+                counts(
+                        count("In place", preview.inPlace(), Tone.GOOD, "No newer row of their key was delivered."),
+                        count("Late", preview.late(), Tone.WARN, "Newer rows of their key were already delivered."),
                         when(
                                 preview.maybeLate() > 0,
                                 count(
                                         "May be late",
                                         preview.maybeLate(),
+                                        Tone.WARN,
                                         "Newer rows are not counted for subscriptions, or when the scan is incomplete.")),
                         when(
                                 preview.finished() > 0,
-                                count("Already finished", preview.finished(), "Only their dead letters are removed.")),
+                                count(
+                                        "Already finished",
+                                        preview.finished(),
+                                        Tone.MUTED,
+                                        "Only their dead letters are removed.")),
                         count(
                                 "Cannot be replayed",
                                 preview.leftOut().values().stream()
                                         .mapToInt(rows -> rows)
                                         .sum(),
+                                Tone.BAD,
                                 "")),
                 leftOut(preview.leftOut()),
                 when(
@@ -200,25 +211,29 @@ public final class ReplayPages {
         ReplayJob.Progress rows = job.progress();
         Map<String, String> id = Map.of("id", job.id());
         return each(
-                p(badge(job), text(" " + advice(job))),
+                p(job.selection().summary() + (job.request().strict() ? " (strict)" : "")),
+                Ui.notice(tone(job), badge(job), text(" " + advice(job))),
                 progress()
                         .attr("aria-label", "Rows with a result")
                         .attr("max", rows.total())
-                        .attr("value", rows.total() - rows.remaining() - rows.waiting()),
+                        .attr("value", rows.total() - rows.remaining() - rows.waiting())
+                        .condAttr(job.state() == ReplayJob.State.RUNNING, "data-running", ""),
+                counts(
+                        count("Succeeded", rows.succeeded(), Tone.GOOD, ""),
+                        count("Came back", rows.cameBack(), Tone.BAD, ""),
+                        count("Waiting", rows.waiting(), Tone.MUTED, ""),
+                        when(
+                                rows.unconfirmed() > 0,
+                                count(
+                                        "Unconfirmed",
+                                        rows.unconfirmed(),
+                                        Tone.WARN,
+                                        "Cancelled, deleted or no longer watched.")),
+                        count("Left out", rows.leftOutCount(), Tone.WARN, ""),
+                        count("Remaining", rows.remaining(), Tone.MUTED, "")),
                 when(job.state() == ReplayJob.State.RUNNING, visit.action("replay-stop", "Stop", id)),
                 when(job.state().canContinue(), visit.action("replay-continue", "Continue", id)),
                 dl(
-                        count("Succeeded", rows.succeeded(), ""),
-                        count("Came back", rows.cameBack(), ""),
-                        count("Waiting", rows.waiting(), ""),
-                        when(
-                                rows.unconfirmed() > 0,
-                                count("Unconfirmed", rows.unconfirmed(), "Cancelled, deleted or no longer watched.")),
-                        count("Left out", rows.leftOutCount(), ""),
-                        count("Remaining", rows.remaining(), ""),
-                        Ui.fact(
-                                "Dead letters",
-                                text(job.selection().summary() + (job.request().strict() ? " (strict)" : ""))),
                         Ui.fact(
                                 "Started",
                                 each(
@@ -246,17 +261,26 @@ public final class ReplayPages {
     }
 
     private static DomContent badge(ReplayJob job) {
-        Tone tone = switch (job.state()) {
+        return Ui.badge(tone(job), job.state().text().replace('-', ' '));
+    }
+
+    private static Tone tone(ReplayJob job) {
+        return switch (job.state()) {
             case RUNNING -> Tone.GOOD;
             case DONE -> job.progress().succeeded() == job.progress().total() ? Tone.GOOD : Tone.WARN;
             case STOPPED, INTERRUPTED -> Tone.WARN;
             case CAME_BACK, FAILED -> Tone.BAD;
         };
-        return Ui.badge(tone, job.state().text().replace('-', ' '));
     }
 
-    private static DomContent count(String name, int rows, String meaning) {
-        return Ui.fact(name, text(Ui.number(rows) + (rows == 0 || meaning.isEmpty() ? "" : " · " + meaning)));
+    private static DomContent counts(DomContent... counts) {
+        return dl(counts).withClass("counts");
+    }
+
+    /** A count of zero has no colour. */
+    private static DomContent count(String name, int rows, Tone tone, String meaning) {
+        return div(dt(name), dd(Ui.number(rows)), when(!meaning.isEmpty(), dd(meaning)))
+                .withClasses("card", (rows == 0 ? Tone.MUTED : tone).cssClass());
     }
 
     private static DomContent leftOut(Map<String, Integer> counts) {

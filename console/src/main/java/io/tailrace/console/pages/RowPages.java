@@ -103,7 +103,7 @@ public final class RowPages {
                                 p(
                                         "Payload, application headers and whole errors are hidden. Set console.show-payloads to show them.")),
                 h2("Headers"),
-                dl(each(headers)));
+                dl(each(headers)).withClass("card"));
     }
 
     private DomContent card(Visit visit, String id, String source, RowTrace.Delivery delivery) {
@@ -143,8 +143,9 @@ public final class RowPages {
             boolean isHead =
                     delivery.queue().filter(key -> key.head().id().equals(id)).isPresent();
             for (String verb : isHead ? List.of("Replay", "Skip", "Discard") : List.of("Replay", "Discard")) {
-                actions.with(a(verb).withHref(query.address(verb.toLowerCase(Locale.ROOT)))
-                        .withClass("button"));
+                actions.with(a(verb + "…")
+                        .withHref(query.address(verb.toLowerCase(Locale.ROOT)))
+                        .withClass(verb.equals("Replay") ? "button primary" : "button"));
             }
         });
         if (delivery.channel().equals(Topics.COMMANDS) && state.isPending() && !visit.readOnly()) {

@@ -4,6 +4,7 @@ import static j2html.TagCreator.a;
 import static j2html.TagCreator.body;
 import static j2html.TagCreator.button;
 import static j2html.TagCreator.code;
+import static j2html.TagCreator.details;
 import static j2html.TagCreator.div;
 import static j2html.TagCreator.document;
 import static j2html.TagCreator.each;
@@ -14,6 +15,7 @@ import static j2html.TagCreator.head;
 import static j2html.TagCreator.header;
 import static j2html.TagCreator.html;
 import static j2html.TagCreator.input;
+import static j2html.TagCreator.li;
 import static j2html.TagCreator.link;
 import static j2html.TagCreator.main;
 import static j2html.TagCreator.meta;
@@ -23,8 +25,10 @@ import static j2html.TagCreator.p;
 import static j2html.TagCreator.script;
 import static j2html.TagCreator.span;
 import static j2html.TagCreator.strong;
+import static j2html.TagCreator.summary;
 import static j2html.TagCreator.text;
 import static j2html.TagCreator.title;
+import static j2html.TagCreator.ul;
 
 import j2html.tags.DomContent;
 import java.util.List;
@@ -43,8 +47,16 @@ public record Layout(String namespace) {
             Map.entry("names", "Names"),
             Map.entry("log", "Log"));
 
+    /** The menu entry of each page that has none of its own. */
+    private static final Map<String, String> PARENTS = Map.of(
+            "letters", "dead-letters",
+            "skip", "dead-letters",
+            "discard", "dead-letters",
+            "replay", "dead-letters",
+            "command", "commands");
+
     /** @param notice the result of the user's last action */
-    public String render(Visit visit, Page page, Optional<String> notice) {
+    public String render(Visit visit, Page page, Optional<Routes.ActionResult> notice) {
         DomContent head = head(
                         meta().withCharset("utf-8"),
                         meta().withName("viewport").withContent("width=device-width, initial-scale=1"),
@@ -56,7 +68,9 @@ public record Layout(String namespace) {
                         visit.isLoading() && notice.isEmpty(),
                         noscript(meta().attr("http-equiv", "refresh").withContent("2")));
         DomContent notices = div(
-                        each(notice.stream().map(message -> Ui.notice(Ui.Tone.MUTED, text(message)))),
+                        each(notice.stream()
+                                .map(result -> Ui.notice(
+                                        result.isDone() ? Ui.Tone.GOOD : Ui.Tone.WARN, text(result.notice())))),
                         p("The console does not answer. This page is out of date.")
                                 .withId("offline")
                                 .withClasses("notice", "bad")
@@ -74,13 +88,16 @@ public record Layout(String namespace) {
     }
 
     private DomContent navigation(Visit visit) {
+        String current =
+                PARENTS.getOrDefault(visit.request().path(), visit.request().path());
         return header(
                 span(strong("Tailrace"), text(" " + namespace + " "))
+                        .withClass("brand")
                         .condWith(visit.readOnly(), Ui.badge(Ui.Tone.MUTED, "read-only")),
                 nav().with(MENU.stream()
                         .map(item -> a(item.getValue())
                                 .withHref("./" + item.getKey())
-                                .condAttr(item.getKey().equals(visit.request().path()), "aria-current", "page"))),
+                                .condAttr(item.getKey().equals(current), "aria-current", "page"))),
                 form(
                                 input().withId("find")
                                         .withName("id")
@@ -97,18 +114,30 @@ public record Layout(String namespace) {
     }
 
     private static DomContent content(Visit visit, Page page) {
-        DomContent errors = div().with(visit.errors().stream()
-                .map(error -> Ui.notice(Ui.Tone.BAD, text("Some data is missing or old: " + error))));
         DomContent footer = footer().condWith(
                         !page.command().isEmpty(), p(text("Command line: "), code(Ui.commandLine(page.command()))))
                 .with(visit.oldestRead().stream().map(at -> p(text("Oldest data read at "), Ui.time(at))));
         return main(
                         h1(page.title()).condWith(visit.isLoading(), Ui.badge(Ui.Tone.MUTED, "loading")),
-                        errors,
+                        errors(visit.errors()),
                         div().with(page.content()),
                         footer)
                 .withId("main")
                 .attr("aria-busy", String.valueOf(visit.isLoading()))
                 .condAttr(page.refreshes(), "data-live", "");
+    }
+
+    /** One outage fails many reads, whose errors would push the page out of sight. */
+    private static DomContent errors(List<String> errors) {
+        if (errors.isEmpty()) {
+            return div();
+        }
+        DomContent others = details(
+                summary("Other failed reads: " + (errors.size() - 1)),
+                ul().with(errors.stream().skip(1).map(error -> li(error))));
+        return div(Ui.notice(
+                Ui.Tone.BAD,
+                text("Some data is missing or old: " + errors.get(0)),
+                errors.size() > 1 ? others : text("")));
     }
 }

@@ -1,0 +1,19 @@
+import {defineConfig} from '@playwright/test';
+import {launchOptions} from './support/processes.js';
+
+export default defineConfig({
+  testDir: 'tests',
+  outputDir: '../target/browser',
+  globalSetup: './support/stack.js',
+  reporter: 'list',
+  forbidOnly: true,
+  // Each file runs in order on one worker. All replays are in one file, because a channel runs one at a time.
+  workers: 3,
+  timeout: 90_000,
+  expect: {timeout: 40_000},
+  use: {launchOptions, screenshot: 'only-on-failure', viewport: {width: 1280, height: 800}},
+  projects: [
+    {name: 'running', testIgnore: 'outage.spec.js', teardown: 'outage'},
+    {name: 'outage', testMatch: 'outage.spec.js'},
+  ],
+});

@@ -1,0 +1,53 @@
+// Browsers for the tests. Any script error, dialog or violation of the content security policy fails the test.
+import {test as base, expect} from '@playwright/test';
+import {PASSWORD} from './stack.js';
+
+export {expect};
+
+export const test = base.extend({
+  /** Opens a tab in a new browser profile, logged in as the given user. */
+  async browse({browser}, use) {
+    const contexts = [];
+    const problems = [];
+    await use(async (username, options = {}) => {
+      const httpCredentials = username ? {username, password: PASSWORD} : undefined;
+      const context = await browser.newContext({baseURL: process.env.DEV_CONSOLE, httpCredentials, ...options});
+      contexts.push(context);
+      context.on('weberror', (error) => problems.push(String(error.error())));
+      context.on('dialog', (dialog) => problems.push(`dialog: ${dialog.message()}`) && dialog.dismiss());
+      context.on('console', (message) => {
+        // Tests check the status of a page themselves, but not that of its files.
+        const isPageStatus = message.text().startsWith('Failed to load resource') && !/\.\w+$/.test(new URL(message.location().url).pathname);
+        if (message.type() === 'error' && !isPageStatus) problems.push(message.text());
+      });
+      return context.newPage();
+    });
+    await Promise.all(contexts.map((context) => context.close()));
+    expect(problems).toEqual([]);
+  },
+
+  async page({browse}, use) {
+    await use(await browse('night-shift'));
+  },
+});
+
+export const link = (scope, name) => scope.getByRole('link', {name, exact: typeof name === 'string'});
+export const button = (scope, name) => scope.getByRole('button', {name, exact: typeof name === 'string'});
+export const menu = (page, name) => link(page.getByRole('navigation'), name).click();
+export const rows = (page, text) => page.locator('tbody tr').filter({hasText: text});
+export const notice = (page) => page.getByRole('status');
+export const commandLine = (page) => page.locator('footer code');
+
+/** The value of a term in a description list. */
+export const fact = (page, name) => page.locator(`dt:text-is("${name}") + dd`);
+
+/** Opens an address and waits until the page has all its data. */
+export async function open(page, address) {
+  await page.goto(address);
+  await expect(page.getByRole('main')).toHaveAttribute('aria-busy', 'false');
+}
+
+/** Saves a picture if the run was asked for them. */
+export async function photograph(page, name) {
+  if (process.env.SCREENSHOTS) await page.screenshot({path: `${process.env.SCREENSHOTS}/${name}.png`, fullPage: true});
+}

@@ -1,0 +1,111 @@
+import {button, expect, fact, link, menu, notice, open, photograph, rows, test} from '../support/fixtures.js';
+import {MARKUP, commands, effects, schedule, sql} from '../support/shop.js';
+
+test('run now, reschedule and cancel, and the log of who did it', async ({page}) => {
+  const name = 'mail.remind';
+  await open(page, 'commands');
+  await link(rows(page, name), name).click();
+
+  await button(rows(page, `${name}-1`), 'Run now').click();
+  await expect(notice(page)).toContainText('is due now');
+  await expect.poll(() => effects(name)).toBe(1);
+
+  await link(rows(page, `${name}-2`), 'Reschedule or cancel').click();
+  await page.getByLabel('Due time in UTC').fill('2999-01-01T09:00');
+  await button(page, 'Reschedule').click();
+  await expect(rows(page, `${name}-2`)).toContainText('2999-01-01 09:00:00 UTC');
+
+  await link(rows(page, `${name}-3`), 'Reschedule or cancel').click();
+  await page.getByLabel('Why').last().fill(`sent by post ${MARKUP}`);
+  await button(page, 'Cancel command').click();
+  await expect(notice(page)).toContainText('is cancelled');
+  await expect(rows(page, name)).toContainText([`${name}-4`, `${name}-2`]);
+  expect(await commands(name, 'CANCELLED')).toBe(1);
+
+  await menu(page, 'Log');
+  await page.getByLabel('Search').fill('commands');
+  await button(page, 'Filter').click();
+  await expect(rows(page, 'night-shift')).toContainText(['commands cancel', 'commands reschedule', 'commands run-now']);
+  await expect(rows(page, 'commands cancel')).toContainText(`sent by post ${MARKUP}`);
+});
+
+test('pause and resume a name', async ({page}) => {
+  const name = 'report.build';
+  await open(page, 'names');
+  await expect(rows(page, 'print.label')).toContainText('No executor has an enabled handler');
+  await page.getByLabel(/^Name/).fill(name);
+  await page.getByLabel('Why').fill('disk full');
+  await button(page, 'Pause').click();
+  await expect(rows(page, name)).toContainText(/paused.*night-shift.*disk full/);
+  await photograph(page, 'names-paused');
+
+  await menu(page, 'Flow');
+  await expect(page.locator('.notice', {hasText: name})).toContainText('An operator must resume it');
+  await schedule(name, 3);
+  await link(page.locator('.notice', {hasText: 'An operator must resume it'}), name).click();
+  await expect(rows(page, name).locator('[data-label=Waiting]')).toHaveText('3');
+  expect(await effects(name)).toBe(0);
+
+  await button(rows(page, name), 'Resume').click();
+  await expect(notice(page)).toContainText(`${name} is resumed`);
+  await expect.poll(() => effects(name), {intervals: [250]}).toBe(3);
+});
+
+test('find and discard a group by keyboard only', async ({page}) => {
+  async function tabTo(target) {
+    await expect(target).toBeVisible();
+    for (let presses = 0; presses < 60 && !(await target.evaluate((element) => element === document.activeElement)); presses++) {
+      await page.keyboard.press('Tab');
+    }
+    await expect(target).toBeFocused({timeout: 1000});
+    await expect(target).toHaveCSS('outline-style', 'solid', {timeout: 1000});
+  }
+  async function submit(text = '') {
+    await page.keyboard.type(text);
+    await Promise.all([page.waitForEvent('load'), page.keyboard.press('Enter')]);
+    await expect(page.getByRole('main')).toHaveAttribute('aria-busy', 'false');
+  }
+  await open(page, '');
+  await tabTo(link(page, 'Skip to content'));
+  await expect(link(page, 'Skip to content')).toBeInViewport();
+  await tabTo(link(page, 'Dead letters'));
+  await submit();
+  await tabTo(page.getByLabel('Search'));
+  await submit('both contacts');
+  await tabTo(link(rows(page, 'crm.merge'), 'Discard…'));
+  await submit();
+  await tabTo(page.getByLabel('Why'));
+  await submit('test data');
+  await expect(notice(page)).toContainText('Discard in commands');
+  expect(await commands('crm.merge', 'CANCELLED')).toBe(2);
+
+  const [{id}] = await sql("SELECT id FROM tailrace.outbox WHERE ordering_key = 'order-1'");
+  await page.keyboard.press('/');
+  await submit(id);
+  await expect(page.locator('.timeline')).toContainText(/Committed.*Captured.*Delivered to shop\.events\.sales/);
+  await expect(fact(page, 'Key')).toHaveText('order-1');
+});
+
+test('a refresh keeps focus and typed text, and can be paused', async ({page}) => {
+  await page.clock.install();
+  await open(page, 'log?text=nightly');
+  await page.getByLabel('Until').fill('half typed');
+  const other = await page.context().newPage();
+  await open(other, 'names');
+  await other.getByLabel(/^Name/).fill('nightly.unused');
+  await button(other, 'Pause').click();
+  await expect(notice(other)).toContainText('is paused');
+
+  await page.clock.fastForward(5000);
+  await expect(rows(page, 'nightly.unused')).toContainText('commands pause');
+  await expect(page.getByLabel('Until')).toBeFocused();
+  await expect(page.getByLabel('Until')).toHaveValue('half typed');
+
+  await open(page, 'names');
+  await button(page, 'Pause refresh').click();
+  await page.evaluate(() => {
+    window.fetch = () => (window.hasFetched = true);
+  });
+  await page.clock.runFor(20_000);
+  expect(await page.evaluate(() => window.hasFetched)).toBeUndefined();
+});

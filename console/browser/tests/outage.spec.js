@@ -1,0 +1,49 @@
+// Runs after all other tests, because it stops their database.
+import {spawn} from 'node:child_process';
+import fs from 'node:fs';
+import {button, expect, menu, open, photograph, rows, test} from '../support/fixtures.js';
+import {sql} from '../support/shop.js';
+
+/** Stops the PostgreSQL of this run as a crash would. Returns a function that starts it again. */
+async function crashDatabase() {
+  const data = `${process.env.SHOP_DIRECTORY}/postgres`;
+  const command = fs.readFileSync(`${data}/postmaster.opts`, 'utf8');
+  const {uid, gid} = fs.statSync(data);
+  process.kill(parseInt(fs.readFileSync(`${data}/postmaster.pid`, 'utf8')), 'SIGQUIT');
+  await expect.poll(() => fs.existsSync(`${data}/postmaster.pid`)).toBe(false);
+  return async () => {
+    spawn('sh', ['-c', `exec ${command}`], {uid, gid, cwd: data, stdio: 'ignore'}).unref();
+    await expect(() => sql('SELECT 1')).toPass({intervals: [200]});
+  };
+}
+
+test('while the database is down, pages say so and show what is known', async ({page}) => {
+  const main = page.getByRole('main');
+  await open(page, 'commands');
+  await open(page, 'names');
+  await page.getByLabel(/^Name/).fill('sales.confirm');
+
+  const restart = await crashDatabase();
+  try {
+    await button(page, 'Pause').click();
+    await expect(main).toContainText(/The operation failed.*in shop at 127\.0\.0\.1/);
+    await photograph(page, 'outage-action');
+
+    await menu(page, 'Flow');
+    await expect(main).toContainText(/Some data is missing or old.*in shop at 127\.0\.0\.1/);
+    await expect(page.locator('.flow .badge')).toContainText(['unknown', 'running']);
+    await expect(main).toContainText('dead letters in commands');
+    await photograph(page, 'outage-flow');
+
+    await menu(page, 'Dead letters');
+    await expect(rows(page, 'crm.sync')).toContainText('60 rows');
+
+    await menu(page, 'Commands');
+    await expect(main).toContainText('Some data is missing or old');
+    await expect(rows(page, 'mail.remind')).toBeVisible();
+    await photograph(page, 'outage-commands');
+  } finally {
+    await restart();
+  }
+  await expect(main).not.toContainText('Some data is missing or old');
+});

@@ -1,0 +1,136 @@
+import {button, commandLine, expect, fact, link, menu, open, photograph, rows, test} from '../support/fixtures.js';
+import {MARKUP, ODD_ERROR, ODD_KEY, ODD_NAME, ODD_PAYLOAD, SECRET, idOf} from '../support/shop.js';
+
+/** Each page's name, its address, and a text that only its data can supply. */
+async function everyPage() {
+  const group = 'channel=commands&name=crm.sync';
+  return [
+    ['flow', '', 'dead letters in commands'],
+    ['dead-letters', 'dead-letters', 'the contact has no address'],
+    ['letters', 'letters?text=9007199254740993123', ODD_ERROR],
+    ['replay', `replay?${group}`, 'In place'],
+    ['discard', `discard?${group}`, 'Discard 60 dead letters'],
+    ['skip', 'skip?channel=commands&name=ledger.post', 'Skip 1 dead letter'],
+    ['row', `row?id=${await idOf('billing.charge')}`, ODD_ERROR],
+    ['row-waiting', `row?id=${await idOf('ledger.post', 'PENDING')}`, 'Waits for'],
+    ['keys', 'keys', 'account-7'],
+    ['commands', 'commands', 'mail.remind'],
+    ['commands-of-name', 'commands?name=ledger.post', 'account-7'],
+    ['command', `command?id=${await idOf('print.label', 'PENDING')}`, 'Cancel command'],
+    ['names', 'names', 'print.label'],
+    ['replays', 'replays', 'Oldest data read'],
+    ['log', 'log', 'Oldest data read'],
+  ];
+}
+
+const brightness = (page) =>
+  page.locator('body').evaluate((body) => Math.max(...getComputedStyle(body).backgroundColor.match(/\d+/g).slice(0, 3)));
+
+test('markup, 4-byte characters and 19-digit numbers stay as they were written', async ({page}) => {
+  const injected = page.locator('main img, main script, main b');
+  await open(page, 'dead-letters');
+  await expect(rows(page, 'billing.charge')).toContainText(ODD_ERROR);
+  await expect(rows(page, 'name-invalid')).toContainText(ODD_NAME);
+  await expect(injected).toHaveCount(0);
+
+  await link(rows(page, 'billing.charge'), '1 row').click();
+  await link(page, ODD_KEY).click();
+  await expect(page.getByLabel('Key')).toHaveValue(ODD_KEY);
+  await expect(rows(page, ODD_KEY)).toHaveCount(2);
+  await expect(injected).toHaveCount(0);
+
+  await link(page, await idOf('billing.charge')).click();
+  await expect(fact(page, 'Key')).toHaveText(ODD_KEY);
+  await expect(fact(page, 'note')).toHaveText(MARKUP);
+  await expect(page.locator('.card pre')).toContainText(ODD_ERROR);
+  expect(await page.locator('h2:text-is("Payload") + pre').textContent()).toBe(ODD_PAYLOAD);
+  await expect(injected).toHaveCount(0);
+});
+
+test('from the home page to the row that stops a key', async ({page}) => {
+  await open(page, '');
+  await link(page, /1 key is stopped at a dead letter/).click();
+  const key = rows(page, 'account-7');
+  await expect(key).toContainText('stopped');
+  await expect(key.locator('[data-label="Rows behind"]')).toHaveText('2');
+
+  const head = await idOf('ledger.post');
+  await page.getByLabel('Row id').fill(await idOf('ledger.post', 'PENDING'));
+  await button(page, 'Find').click();
+  await link(fact(page, 'Waits for'), head).click();
+  await expect(page.locator('.timeline')).toContainText(/Committed.*Captured.*Dead letter that stops its key/);
+  await expect(page.getByRole('main')).toContainText(/the period is closed.*1001.*harbour-street/s);
+  expect(await page.content()).not.toContain(SECRET);
+});
+
+test('an address keeps its filters for another operator', async ({page, browse}) => {
+  await open(page, 'dead-letters');
+  await page.getByLabel('Search').fill('no address');
+  await page.getByLabel('Channel').selectOption('commands');
+  await page.getByLabel(/^Name/).fill('crm.*');
+  await page.getByLabel(/^Since/).fill('2h');
+  await button(page, 'Filter').click();
+  await link(page, 'Show as a list').click();
+  await link(page, 'Next').click();
+  await expect(page).toHaveURL(/page=2/);
+
+  const colleague = await browse('day-shift');
+  await open(colleague, page.url());
+  await expect(rows(colleague, 'crm.sync')).toHaveCount(10);
+  await expect(colleague.getByLabel('Search')).toHaveValue('no address');
+  await expect(colleague.getByLabel('Channel')).toHaveValue('commands');
+  await expect(colleague.locator('nav [aria-current]')).toHaveText('Dead letters');
+  await expect(commandLine(colleague)).toHaveText("tailrace dlq list --channel commands --name 'crm.*' --text 'no address' --since 2h");
+});
+
+test('by default the console is read-only and hides payloads', async ({browse}) => {
+  const page = await browse(undefined, {baseURL: process.env.DEFAULT_CONSOLE});
+  await open(page, `row?id=${await idOf('ledger.post')}`);
+  await expect(page.getByRole('banner')).toContainText('read-only');
+  await expect(page.getByRole('main')).toContainText(/the period is closed.*Set console\.show-payloads/s);
+  expect(await page.content()).not.toMatch(new RegExp(`amount|harbour-street|${SECRET}`));
+  await photograph(page, 'read-only-row');
+
+  await menu(page, 'Dead letters');
+  await link(rows(page, 'crm.sync'), 'Preview replay').click();
+  await expect(page.getByRole('main')).toContainText('This console is read-only');
+  await expect(page.locator('form[method=post]')).toHaveCount(0);
+  await menu(page, 'Names');
+  await expect(rows(page, 'print.label')).toBeVisible();
+  await expect(page.locator('form[method=post]')).toHaveCount(0);
+});
+
+test('a form whose token has expired changes nothing', async ({page}) => {
+  await open(page, `command?id=${await idOf('print.label', 'PENDING')}`);
+  await page.context().clearCookies();
+  await button(page, 'Cancel command').click();
+  await expect(page.getByRole('main')).toContainText(/Nothing was changed.*The form has expired/);
+  await photograph(page, 'error');
+});
+
+test('every page can be read without JavaScript', async ({browse}) => {
+  const page = await browse('night-shift', {javaScriptEnabled: false});
+  for (const [name, address, text] of await everyPage()) {
+    await page.goto(address);
+    await expect(page.getByRole('main'), name).toContainText(text);
+    await expect(commandLine(page), name).toContainText('tailrace ');
+    await expect(button(page, 'Pause refresh'), name).toBeHidden();
+  }
+});
+
+test('every page fits a phone and a desktop, in dark and light', async ({browse}) => {
+  const page = await browse('night-shift', {hasTouch: true});
+  for (const [name, address, text] of await everyPage()) {
+    await page.goto(address);
+    await expect(page.getByRole('main'), name).toContainText(text);
+    for (const [colorScheme, widths] of [['dark', [360, 1280]], ['light', [1280, 980, 360]]]) {
+      await page.emulateMedia({colorScheme});
+      expect((await brightness(page)) < 64, `${name} is ${colorScheme}`).toBe(colorScheme === 'dark');
+      for (const width of widths) {
+        await page.setViewportSize({width, height: 740});
+        expect(await page.evaluate(() => document.documentElement.scrollWidth), `width of ${name}`).toBeLessThanOrEqual(width);
+        await photograph(page, `${name}-${colorScheme}-${width}`);
+      }
+    }
+  }
+});

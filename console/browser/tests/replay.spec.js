@@ -1,0 +1,131 @@
+import {button, commandLine, expect, fact, link, menu, notice, open, photograph, rows, test} from '../support/fixtures.js';
+import {startConsole} from '../support/processes.js';
+import {commands, delay, effects, repair, schedule} from '../support/shop.js';
+
+const state = (page) => page.locator('main .notice .badge');
+
+async function preview(page, name) {
+  await open(page, `dead-letters?name=${name}`);
+  await link(rows(page, name), 'Replay…').click();
+  await expect(button(page, 'Start replay')).toBeVisible();
+}
+
+/** Starts a replay that cannot pass its first step until the name is repaired. */
+async function startDelayedReplay(page, name) {
+  await delay(name);
+  await preview(page, name);
+  await button(page, 'Start replay').click();
+  await expect(fact(page, 'Waiting')).toHaveText('1');
+}
+
+test('from the home page to a repaired and replayed group, while handlers run', async ({page}) => {
+  const name = 'shipping.book-carrier';
+  let orders = 0;
+  let isOpen = true;
+  const shop = (async () => {
+    while (isOpen) {
+      orders += (await schedule('sales.confirm', 5)).length;
+      await expect.poll(() => effects('sales.confirm'), {intervals: [250]}).toBe(orders);
+    }
+  })();
+  try {
+    await open(page, '');
+    await expect(page.locator('.flow .badge')).toHaveText(['running', 'running', 'running']);
+    await expect(page.getByRole('main')).toContainText(`25 × ${name}: the carrier does not accept bookings`);
+    await link(page, /dead letters in commands/).click();
+    await expect(rows(page, name)).toContainText('25 rows');
+
+    await repair(name);
+    await link(rows(page, name), 'Replay…').click();
+    await expect(fact(page, 'In place')).toHaveText('22');
+    await expect(fact(page, 'Late')).toHaveText('3');
+    await expect(fact(page, 'Cannot be replayed')).toHaveText('0');
+    await expect(commandLine(page)).toContainText(`tailrace dlq replay --steps --channel commands --name ${name}`);
+    await photograph(page, 'replay-preview');
+    await page.getByLabel('Why').fill('the carrier is back');
+    await button(page, 'Start replay').click();
+
+    await expect(state(page)).toHaveText('done');
+    await expect(fact(page, 'Succeeded')).toHaveText('25');
+    await photograph(page, 'replay-done');
+  } finally {
+    isOpen = false;
+    await shop;
+  }
+  expect(await effects(name)).toBe(3 + 25);
+  await menu(page, 'Log');
+  await expect(rows(page, 'started with 25 dead letters')).toContainText(/night-shift.*the carrier is back/);
+});
+
+test('a replay stops when a row comes back, and continues with the others', async ({page}) => {
+  const name = 'billing.refund';
+  await preview(page, name);
+  await button(page, 'Start replay').click();
+
+  await expect(state(page)).toHaveText('came back');
+  await expect(fact(page, 'Came back')).toHaveText('1');
+  await expect(fact(page, 'Remaining')).toHaveText('11');
+  await photograph(page, 'replay-came-back');
+  await page.locator('main li a').click();
+  await expect(page.getByRole('main')).toContainText('the refund account is closed');
+
+  await repair(name);
+  await page.goBack();
+  await button(page, 'Continue').click();
+  await expect(state(page)).toHaveText('done');
+  expect([await effects(name), await commands(name, 'DEAD')]).toEqual([11, 1]);
+});
+
+test('two operators share one replay', async ({page: night, browse}) => {
+  const name = 'stock.reserve';
+  const day = await browse('day-shift');
+  await preview(day, name);
+  await startDelayedReplay(night, name);
+  await photograph(night, 'replay-running');
+
+  await button(day, 'Start replay').click();
+  await expect(notice(day)).toContainText(/Nothing was changed.*started by night-shift, is already running/);
+  await photograph(day, 'replay-refused');
+  await link(day, new RegExp(name)).click();
+  await button(day, 'Stop').click();
+
+  await expect(night.getByRole('main')).toContainText('stopped by day-shift');
+  await repair(name);
+  await button(night, 'Continue').click();
+  await expect(state(day)).toHaveText('done');
+  await expect.poll(() => effects(name)).toBe(12);
+});
+
+test('a replay goes on after its tab is closed', async ({page, browse}) => {
+  const name = 'mail.send-receipt';
+  await startDelayedReplay(page, name);
+  await page.close();
+
+  await repair(name);
+  await expect.poll(() => effects(name), {intervals: [250]}).toBe(12);
+
+  const later = await browse('day-shift');
+  await open(later, 'replays');
+  await link(later, new RegExp(name)).click();
+  await expect(state(later)).toHaveText('done');
+  await expect(fact(later, 'Succeeded')).toHaveText('12');
+});
+
+test('a replay outlasts the process of its console', async ({page, browse}) => {
+  const name = 'search.index';
+  const other = await startConsole(`${process.env.SHOP_DIRECTORY}/writable.yml`);
+  const tab = await browse(undefined, {baseURL: other.url});
+  try {
+    await startDelayedReplay(tab, name);
+  } finally {
+    await other.stop();
+  }
+  await expect(tab.getByText('The console does not answer')).toBeVisible();
+
+  await repair(name);
+  await open(page, `replays${new URL(tab.url()).search}`);
+  await expect(state(page)).toHaveText('interrupted');
+  await button(page, 'Continue').click();
+  await expect(state(page)).toHaveText('done');
+  expect(await effects(name)).toBe(12);
+});
