@@ -9,7 +9,7 @@ export const launchOptions = {executablePath: process.env.CHROMIUM, args: ['--di
 
 /** Runs a verb that serves the console. Resolves when it has printed `ready`, whose first group is the address. */
 export async function startTailrace(args, ready, environment = {}) {
-  const env = {...process.env, TAILRACE_JAVA_OPTS: '-XX:TieredStopAtLevel=1', ...environment};
+  const env = {...process.env, TAILRACE_JAVA_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC', ...environment};
   const child = spawn(`${repository}tailrace`, args, {env, stdio: ['ignore', 'pipe', 'pipe']});
   const exited = once(child, 'exit');
   const kill = () => child.kill();

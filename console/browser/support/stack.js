@@ -61,9 +61,12 @@ export default async function start(config) {
     compileHandler(`${directory}/handler`);
     Object.assign(process.env, {SHOP_DIRECTORY: directory, SHOP_PORT: postgres});
     const handler = {TAILRACE_CLASSPATH: `${directory}/handler`, SHOP_COMMANDS: COMMANDS.join()};
-    started.push(await startConsole(`${directory}/default.yml`));
-    started.push(await startTailrace(['dev', '--data', directory], /^Console +(http:\S+)\n/m, handler));
-    Object.assign(process.env, {DEFAULT_CONSOLE: started[0].url, DEV_CONSOLE: started[1].url});
+    const dev = startTailrace(['dev', '--data', directory], /^Console +(http:\S+)\n/m, handler);
+    const results = await Promise.allSettled([dev, startConsole(`${directory}/default.yml`)]);
+    started.push(...results.flatMap((result) => result.value ?? []));
+    const failure = results.find((result) => result.reason);
+    if (failure) throw failure.reason;
+    Object.assign(process.env, {DEV_CONSOLE: started[0].url, DEFAULT_CONSOLE: started[1].url});
     await fill();
   } catch (error) {
     await stop();

@@ -8,12 +8,13 @@ import {sql} from '../support/shop.js';
 async function crashDatabase() {
   const data = `${process.env.SHOP_DIRECTORY}/postgres`;
   const command = fs.readFileSync(`${data}/postmaster.opts`, 'utf8');
-  const {uid, gid} = fs.statSync(data);
+  // PostgreSQL refuses to run as root.
+  const launcher = process.getuid() === 0 ? 'unshare -U' : '';
   process.kill(parseInt(fs.readFileSync(`${data}/postmaster.pid`, 'utf8')), 'SIGQUIT');
   await expect.poll(() => fs.existsSync(`${data}/postmaster.pid`)).toBe(false);
   return async () => {
-    spawn('sh', ['-c', `exec ${command}`], {uid, gid, cwd: data, stdio: 'ignore'}).unref();
-    await expect(() => sql('SELECT 1')).toPass({intervals: [200]});
+    spawn('sh', ['-c', `exec ${launcher} ${command}`], {stdio: 'ignore'}).unref();
+    await expect(() => sql('SELECT 1')).toPass({intervals: [200], timeout: 30_000});
   };
 }
 

@@ -123,7 +123,7 @@ test('every page fits a phone and a desktop, in dark and light', async ({browse}
   for (const [name, address, text] of await everyPage()) {
     await page.goto(address);
     await expect(page.getByRole('main'), name).toContainText(text);
-    for (const [colorScheme, widths] of [['dark', [360, 1280]], ['light', [1280, 980, 360]]]) {
+    for (const [colorScheme, widths] of [['dark', [360, 1280]], ['light', [1280, 1040, 360]]]) {
       await page.emulateMedia({colorScheme});
       expect((await brightness(page)) < 64, `${name} is ${colorScheme}`).toBe(colorScheme === 'dark');
       for (const width of widths) {

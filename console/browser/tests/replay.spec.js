@@ -55,6 +55,8 @@ test('from the home page to a repaired and replayed group, while handlers run', 
   expect(await effects(name)).toBe(3 + 25);
   await menu(page, 'Log');
   await expect(rows(page, 'started with 25 dead letters')).toContainText(/night-shift.*the carrier is back/);
+  await link(rows(page, 'started with 25 dead letters'), 'replay of commands').click();
+  await expect(fact(page, 'Succeeded')).toHaveText('25');
 });
 
 test('a replay stops when a row comes back, and continues with the others', async ({page}) => {

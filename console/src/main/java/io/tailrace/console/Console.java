@@ -154,7 +154,9 @@ public final class Console implements AutoCloseable {
             if (notices.size() >= MAX_NOTICES) {
                 notices.clear();
             }
-            notices.put(token.value(), result);
+            if (!result.notice().isEmpty()) {
+                notices.put(token.value(), result);
+            }
             return Response.redirect(result.address());
         } finally {
             backend.invalidate();

@@ -35,6 +35,7 @@ import io.tailrace.operations.command.PendingCommands.State;
 import io.tailrace.operations.status.FlowReport;
 import j2html.tags.DomContent;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -207,7 +208,7 @@ public final class CommandPages {
                                 Ui.fact("Name", nameLink(source, row.name())),
                                 Ui.fact("Key", text(row.orderingKey().orElse(""))),
                                 Ui.fact("Status", text(row.status().text())),
-                                Ui.fact("Run at", text(row.timing().runAt()))))
+                                Ui.fact("Run at", time(row.timing().runAt()))))
                 .condWith(
                         row.status() == CommandInfo.Status.PENDING && !visit.readOnly(),
                         visit.action("command-run-now", "Run now", fields),
@@ -217,6 +218,14 @@ public final class CommandPages {
                         h2("Cancel"),
                         p("The command will never run. This cannot be undone."),
                         visit.action("command-cancel", "Cancel command", fields, why));
+    }
+
+    private static DomContent time(String stored) {
+        try {
+            return Ui.time(Instant.parse(stored));
+        } catch (DateTimeParseException infinite) {
+            return text(stored);
+        }
     }
 
     private Routes.ActionResult change(

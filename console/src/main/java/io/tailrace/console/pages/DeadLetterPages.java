@@ -21,6 +21,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
 import j2html.tags.DomContent;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -96,7 +97,7 @@ public final class DeadLetterPages {
                 visit.request(),
                 groups,
                 shown -> Ui.table(
-                        List.of("Rows", "Name", "Cause", "First and last failure", "Actions"),
+                        List.of("Rows", "Name", "Cause", "Last failure", "Actions"),
                         shown,
                         group -> {
                             LetterQuery members = selection.query().narrowedTo(group);
@@ -107,10 +108,18 @@ public final class DeadLetterPages {
                                             members.parameters()),
                                     name(group.latest()),
                                     cause(group.latest()),
-                                    each(div(Ui.time(group.first())), div(Ui.time(group.last()))),
+                                    failures(group),
                                     actions.apply(members));
                         },
                         selection.emptyMessage()));
+    }
+
+    private static DomContent failures(Group group) {
+        Duration span = Duration.between(group.first(), group.last());
+        return div(Ui.time(group.last()))
+                .condWith(
+                        span.toSeconds() > 0,
+                        div("began " + Ui.duration(span) + " earlier").withClass("muted"));
     }
 
     private DomContent filters(Request request, LetterQuery query) {
@@ -182,7 +191,7 @@ public final class DeadLetterPages {
         return each(
                 Ui.badge(Ui.Tone.BAD, letter.reason()),
                 text(" "),
-                code(letter.errorClass()),
+                code(letter.errorClass().equals(letter.reason()) ? "" : letter.errorClass()),
                 div(SafeText.singleLine(letter.errorSummary())));
     }
 }

@@ -1,5 +1,6 @@
 package io.tailrace.console.pages;
 
+import static j2html.TagCreator.a;
 import static j2html.TagCreator.div;
 import static j2html.TagCreator.dl;
 import static j2html.TagCreator.each;
@@ -132,9 +133,10 @@ public final class FlowPage {
         return Page.live(
                 "Flow",
                 List.of("status"),
-                headline(report),
+                headline(report, !findings.isEmpty()),
                 flow(report.stages(), rates),
-                div().condWith(!findings.isEmpty(), h2("Needs an operator")).with(findings),
+                div().condWith(!findings.isEmpty(), h2("Needs an operator").withId("findings"))
+                        .with(findings),
                 h2("History"),
                 div(rate.render(now), lag.render(now), lateness.render(now)).withClass("cards"),
                 div().with(notes),
@@ -182,12 +184,19 @@ public final class FlowPage {
         return FlowReport.of(config, Map.of(), Optional.of(progress)).stages();
     }
 
-    private static DomContent headline(FlowReport report) {
+    private static DomContent headline(FlowReport report, boolean hasFindings) {
         if (!report.culprits().isEmpty()) {
             return culprit(report.culprits().get(0));
         }
-        return report.stages().stream().anyMatch(stage -> stage.state() == State.UNKNOWN)
-                ? Ui.notice(Tone.MUTED, text("The state of some parts is not known."))
+        if (report.stages().stream().anyMatch(stage -> stage.state() == State.UNKNOWN)) {
+            return Ui.notice(Tone.MUTED, text("The state of some parts is not known."));
+        }
+        return hasFindings
+                ? Ui.notice(
+                        Tone.WARN,
+                        text("No part is stopped or behind, but "),
+                        a("some rows need an operator").withHref("#findings"),
+                        text("."))
                 : Ui.notice(Tone.GOOD, text("No part is stopped or behind."));
     }
 

@@ -17,9 +17,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Who did what, in any console or on the command line. */
 public final class LogPage {
+
+    private static final Pattern REPLAY = Pattern.compile("replay ([0-9a-f-]{36}) of (\\S+)");
 
     private final Backend backend;
     private final OperatorLog log;
@@ -69,9 +73,16 @@ public final class LogPage {
                         Ui.time(entry.at()),
                         text(entry.who()),
                         text(entry.action()),
-                        code(entry.target()),
+                        target(entry.target()),
                         text(entry.result()),
                         text(entry.why())),
                 "No actions.");
+    }
+
+    private static DomContent target(String target) {
+        Matcher replay = REPLAY.matcher(target);
+        return replay.matches()
+                ? Ui.link("replay of " + replay.group(2), "replays", Map.of("id", replay.group(1)))
+                : code(target);
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.console.pages;
 import static j2html.TagCreator.div;
 import static j2html.TagCreator.each;
 import static j2html.TagCreator.h2;
+import static j2html.TagCreator.input;
 import static j2html.TagCreator.label;
 import static j2html.TagCreator.option;
 import static j2html.TagCreator.select;
@@ -87,7 +88,9 @@ public final class NamesPage {
                 "Pause",
                 source.with(Map.of()),
                 label(span("Channel"), channels),
-                Ui.field(visit.request(), "Name (* for a whole subscription)", "name"),
+                label(
+                        span("Name (* for a whole subscription)"),
+                        input().withName("name").attr("autocapitalize", "off").isRequired()),
                 Ui.field(visit.request(), "Why", "why"));
         return div(
                 source.heading(),

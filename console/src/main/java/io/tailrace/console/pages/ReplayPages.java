@@ -34,7 +34,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** The preview of a replay, the list of replays, and the progress of one. */
 public final class ReplayPages {
@@ -56,15 +56,9 @@ public final class ReplayPages {
         backend.onClose(pages.jobs::close);
         routes.page("replay", pages::preview);
         routes.page("replays", pages::replays);
-        routes.action("replay", request -> act(request, "The replay has started.", pages::start));
-        routes.action(
-                "replay-stop",
-                request -> act(
-                        request, "The replay is stopped.", form -> pages.jobs.stop(form.required("id"), form.user())));
-        routes.action(
-                "replay-continue",
-                request -> act(
-                        request, "The replay continues.", form -> pages.jobs.resume(form.required("id"), form.user())));
+        routes.action("replay", form -> act(() -> pages.start(form)));
+        routes.action("replay-stop", form -> act(() -> pages.jobs.stop(form.required("id"), form.user())));
+        routes.action("replay-continue", form -> act(() -> pages.jobs.resume(form.required("id"), form.user())));
     }
 
     private ReplayJob start(Request form) {
@@ -75,10 +69,11 @@ public final class ReplayPages {
                 form.parameter("why").orElse(""));
     }
 
-    private static ActionResult act(Request request, String notice, Function<Request, ReplayJob> action) {
+    /** A success has no notice, because it would contradict the state once the replay has halted. */
+    private static ActionResult act(Supplier<ReplayJob> action) {
         try {
             return new ActionResult(
-                    Ui.address("replays", Map.of("id", action.apply(request).id())), notice, true);
+                    Ui.address("replays", Map.of("id", action.get().id())), "", true);
         } catch (OperationFailedException refusal) {
             return new ActionResult(
                     Ui.address("replays", Map.of()), "Nothing was changed: " + refusal.getMessage() + ".", false);
@@ -200,11 +195,16 @@ public final class ReplayPages {
                 job -> List.of(
                         Ui.link(job.selection().summary(), "replays", Map.of("id", job.id())),
                         badge(job),
-                        text(job.progress().summary()),
+                        text(summary(job.progress())),
                         Ui.time(job.startedAt()),
                         text(job.request().operator()),
                         text(job.request().why())),
                 "No replays yet. Start one from a group of dead letters.");
+    }
+
+    private static String summary(ReplayJob.Progress rows) {
+        return Ui.number(rows.succeeded()) + " of " + Ui.number(rows.total()) + " succeeded"
+                + (rows.cameBack() == 0 ? "" : ", " + Ui.number(rows.cameBack()) + " came back");
     }
 
     private static DomContent job(Visit visit, ReplayJob job) {

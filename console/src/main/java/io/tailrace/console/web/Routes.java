@@ -12,7 +12,7 @@ public interface Routes {
 
     /**
      * @param address the page to show next, from {@link Ui#address}
-     * @param notice what happened; shown once on that page
+     * @param notice what happened; shown once on that page, unless empty
      * @param isDone false if the action changed nothing, or only some of its rows
      */
     record ActionResult(String address, String notice, boolean isDone) {}
