@@ -5,7 +5,14 @@ import {fileURLToPath} from 'node:url';
 
 export const repository = fileURLToPath(new URL('../../..', import.meta.url));
 
-export const launchOptions = {executablePath: process.env.CHROMIUM, args: ['--disable-gpu', '--disable-quic']};
+// Even without a screen, Chromium would render its own toolbar and address bar for each window.
+const UNUSED_FEATURES = 'InitialWebUI,WebUIReloadButton,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI';
+
+export const launchOptions = {
+  executablePath: process.env.CHROMIUM,
+  // The last --disable-features replaces Playwright's, so those that matter here are repeated.
+  args: ['--disable-gpu', '--disable-gpu-rasterization', '--disable-quic', `--disable-features=${UNUSED_FEATURES},PaintHolding,HttpsUpgrades,OptimizationHints,Translate`],
+};
 
 /** Runs a verb that serves the console. Resolves when it has printed `ready`, whose first group is the address. */
 export async function startTailrace(args, ready, environment = {}) {
