@@ -35,6 +35,7 @@ import io.tailrace.operations.command.PendingCommands.State;
 import io.tailrace.operations.status.FlowReport;
 import j2html.tags.DomContent;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -201,12 +202,13 @@ public final class CommandPages {
         DomContent at = label(
                 span("Due time in UTC"),
                 input().withType("datetime-local").withName("at").isRequired());
-        return div(dl(
-                        Ui.fact("Id", Ui.rowLink(row.id().toString())),
-                        Ui.fact("Name", nameLink(source, row.name())),
-                        Ui.fact("Key", text(row.orderingKey().orElse(""))),
-                        Ui.fact("Status", text(row.status().text())),
-                        Ui.fact("Run at", text(row.timing().runAt()))))
+        return div(dl().withClass("card")
+                        .with(
+                                Ui.fact("Id", Ui.rowLink(row.id().toString())),
+                                Ui.fact("Name", nameLink(source, row.name())),
+                                Ui.fact("Key", text(row.orderingKey().orElse(""))),
+                                Ui.fact("Status", text(row.status().text())),
+                                Ui.fact("Run at", time(row.timing().runAt()))))
                 .condWith(
                         row.status() == CommandInfo.Status.PENDING && !visit.readOnly(),
                         visit.action("command-run-now", "Run now", fields),
@@ -216,6 +218,14 @@ public final class CommandPages {
                         h2("Cancel"),
                         p("The command will never run. This cannot be undone."),
                         visit.action("command-cancel", "Cancel command", fields, why));
+    }
+
+    private static DomContent time(String stored) {
+        try {
+            return Ui.time(Instant.parse(stored));
+        } catch (DateTimeParseException infinite) {
+            return text(stored);
+        }
     }
 
     private Routes.ActionResult change(
@@ -241,7 +251,9 @@ public final class CommandPages {
             default -> "was not changed: " + result.text();
         };
         return new Routes.ActionResult(
-                Ui.address("commands", source.with(listFilter(request))), "Command " + id + " " + outcome + ".");
+                Ui.address("commands", source.with(listFilter(request))),
+                "Command " + id + " " + outcome + ".",
+                result == CommandAdmin.ActionResult.OK);
     }
 
     /** Forms carry the list's filter, so that an action returns to the same list. */
