@@ -113,7 +113,7 @@ test('a replay goes on after its tab is closed', async ({page, browse}) => {
   await expect(fact(later, 'Succeeded')).toHaveText('12');
 });
 
-test('a replay outlasts the process of its console', async ({page, browse}) => {
+test('a replay continues after a restart of its console', async ({page, browse}) => {
   const name = 'search.index';
   const other = await startConsole(`${process.env.SHOP_DIRECTORY}/writable.yml`);
   const tab = await browse(undefined, {baseURL: other.url});
@@ -125,9 +125,12 @@ test('a replay outlasts the process of its console', async ({page, browse}) => {
   await expect(tab.getByText('The console does not answer')).toBeVisible();
 
   await repair(name);
-  await open(page, `replays${new URL(tab.url()).search}`);
-  await expect(state(page)).toHaveText('interrupted');
-  await button(page, 'Continue').click();
-  await expect(state(page)).toHaveText('done');
+  const restarted = await startConsole(`${process.env.SHOP_DIRECTORY}/writable.yml`);
+  try {
+    await open(page, `replays${new URL(tab.url()).search}`);
+    await expect(state(page)).toHaveText('done');
+  } finally {
+    await restarted.stop();
+  }
   expect(await effects(name)).toBe(12);
 });
