@@ -168,7 +168,8 @@ final class CommandFlow {
                                         .map(Plan::send)
                                         .orElse(Plan.NONE)))
                         .then(unschedule(control));
-            case "reschedule", "run-now" -> reschedule(control, LaneEvent.Kind.RESCHEDULED, control.notBefore());
+            case "reschedule", "run-now" ->
+                withStopCheck(control, reschedule(control, LaneEvent.Kind.RESCHEDULED, control.notBefore()));
             // The row is overdue in its table and appears to be lost.
             case "wake" -> dispatchOverdue(control);
             case "requeue" -> replay(control);

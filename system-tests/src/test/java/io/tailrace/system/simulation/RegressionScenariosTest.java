@@ -223,6 +223,13 @@ class RegressionScenariosTest {
                     Execute 1 WELL
                     Tear parked
                     """),
+            Map.entry("a command that runs now after a failover has lost its dead status", """
+                    lanes 1000 exactly-once
+                    Command r1 h1 PT0S R
+                    Work
+                    Failover 5
+                    RunNow r1
+                    """),
             Map.entry("a handler's events that fail, are rejected and stop a key", """
                     lanes 1000 exactly-once
                     Event r1 k1 c FF

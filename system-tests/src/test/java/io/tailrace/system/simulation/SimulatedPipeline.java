@@ -277,6 +277,10 @@ final class SimulatedPipeline implements AutoCloseable {
         if (deadLetter != null) {
             broker.allow(event.id.toString());
             event.reordered = true;
+            // An event that the router delivers late also reaches its subscription late.
+            if (event.subscriptionRow != null) {
+                event.subscriptionRow.reordered = true;
+            }
             event.failures = 0;
             Headers headers = deadLetter.headers().toBuilder()
                     .put(HeaderName.KIND, RecordKind.REPLAY.text())
