@@ -50,6 +50,8 @@ final class RouterFaults {
     /** Long enough for two rebalances: one after a router's session expires, and one after it rejoins. */
     private static final Duration LONG_RETRY_DELAY = ChildSettings.SESSION_TIMEOUT.multipliedBy(4);
 
+    private static final int MAX_DELAY_DOUBLINGS = 2;
+
     private final Testbed testbed;
     private final RouterPair routers;
     private final RouterProofAdmin admin;
@@ -60,6 +62,9 @@ final class RouterFaults {
     private final Random random;
     private final KillPointDeck<Point> deck;
     private final Set<String> excused = new HashSet<>();
+
+    /** A slow machine needs longer for the rebalances, so each missed {@link Point#MID_DELAY} doubles the delay. */
+    private int delayDoublings;
 
     RouterFaults(
             Testbed testbed,
@@ -161,7 +166,7 @@ final class RouterFaults {
 
     private Point killMidDelay(int victim) throws SQLException {
         int other = 1 - victim;
-        routers.deploy(routers.routes().withDelay(LONG_RETRY_DELAY));
+        routers.deploy(routers.routes().withDelay(LONG_RETRY_DELAY.multipliedBy(1L << delayDoublings)));
         List<String> failing = writeFailing();
         List<RouterOutputRecord> failures = awaitFailed(failing);
         routers.kill(victim);
@@ -173,6 +178,9 @@ final class RouterFaults {
         long firstRetryMillis =
                 failures.stream().mapToLong(RouterOutputRecord::notBefore).min().orElseThrow();
         boolean isInTime = clock.millis() < firstRetryMillis;
+        if (!isInTime && delayDoublings < MAX_DELAY_DOUBLINGS) {
+            delayDoublings++;
+        }
         routers.deploy(routers.routes().withDelay(RouterChildSettings.RETRY_DELAY));
         deploy(failing);
         return isInTime ? Point.MID_DELAY : Point.RANDOM;
