@@ -218,17 +218,19 @@ public final class ExecutorMetrics {
     }
 
     private Timer durationTimer(String name) {
-        return registry.timer(PREFIX + "duration", commonTags.and("name", name));
+        return Timer.builder(PREFIX + "duration")
+                .tags(commonTags.and("name", name))
+                .register(registry);
     }
 
     private Counter processedCounter(Processed key) {
         Tags tags = commonTags.and("name", key.name(), "outcome", tagValue(key.outcome()));
-        return registry.counter(PREFIX + "processed", tags);
+        return Counter.builder(PREFIX + "processed").tags(tags).register(registry);
     }
 
     private void count(String name, int amount, String... tags) {
         for (String each : MetricNames.withAlias(PREFIX + name)) {
-            registry.counter(each, commonTags.and(tags)).increment(amount);
+            Counter.builder(each).tags(commonTags.and(tags)).register(registry).increment(amount);
         }
     }
 

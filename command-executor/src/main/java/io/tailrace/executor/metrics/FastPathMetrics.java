@@ -1,7 +1,9 @@
 package io.tailrace.executor.metrics;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 
 /**
@@ -21,11 +23,17 @@ public final class FastPathMetrics {
 
     public void recordDuration(String name, Duration duration) {
         Tags tags = commonTags.and("name", names.label(name));
-        registry.timer(ExecutorMetrics.PREFIX + "duration", tags).record(duration);
+        Timer.builder(ExecutorMetrics.PREFIX + "duration")
+                .tags(tags)
+                .register(registry)
+                .record(duration);
     }
 
     public void recordOutcome(Enum<?> outcome) {
         Tags tags = commonTags.and("outcome", ExecutorMetrics.tagValue(outcome));
-        registry.counter(ExecutorMetrics.PREFIX + "fast.path", tags).increment();
+        Counter.builder(ExecutorMetrics.PREFIX + "fast.path")
+                .tags(tags)
+                .register(registry)
+                .increment();
     }
 }
