@@ -31,11 +31,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that no row is lost or duplicated when the primary crashes and a standby with a synchronized slot is promoted. */
 @RealParts
+@Tag("ci")
 class FailoverTest {
 
     private static final String DATABASE = "app";

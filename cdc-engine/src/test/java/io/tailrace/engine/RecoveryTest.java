@@ -26,10 +26,12 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that after each kind of recovery an engine starts and the raw topics hold every row exactly once. */
 @RealParts
+@Tag("ci")
 class RecoveryTest {
 
     /** Inserted once before the gap and once during it. */

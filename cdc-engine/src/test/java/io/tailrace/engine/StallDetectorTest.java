@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a stalled stream is restarted, a busy one is not, and failed heartbeat writes are reported. */
 @RealParts
+@Tag("ci")
 class StallDetectorTest {
 
     /** A third of the default. Detection takes three timeouts. */

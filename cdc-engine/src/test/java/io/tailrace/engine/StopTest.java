@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that closing the engine is idempotent and takes less than ten seconds in every state and outage. */
 @RealParts
+@Tag("ci")
 class StopTest {
 
     private static final Duration MAX_STOP_TIME = Duration.ofSeconds(10);
@@ -83,7 +84,6 @@ class StopTest {
     }
 
     @Test
-    @Tag("ci")
     void stopsWhileBrokerIsDown(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         EngineFixture inBatch = new EngineFixture(stack).started();

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that updates, deletes and DDL on the captured tables do not lose, duplicate or alter published rows. */
 @RealParts
+@Tag("ci")
 class TableChangesTest {
 
     private static final int CLEANED_ROWS = 20_000;
@@ -78,7 +79,6 @@ class TableChangesTest {
 
     /** Debezium takes the optional index for the table's key. */
     @Test
-    @Tag("ci")
     void capturesWithUniqueIndexOnEventId(Stack stack) throws Exception {
         String insert =
                 "INSERT INTO tailrace.outbox (id, event_name) VALUES (md5('%s')::uuid, '%s') ON CONFLICT (id) DO NOTHING";

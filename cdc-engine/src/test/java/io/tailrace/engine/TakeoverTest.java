@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that only one of several engines streams, and that a standby takes over within a time limit. */
 @RealParts
+@Tag("ci")
 class TakeoverTest {
 
     /** Measured after SIGKILL: 2 to 10 s on two cores at load averages of 13 to 30. */

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * so the tests force checkpoints.
  */
 @RealParts
+@Tag("ci")
 class WalRetentionTest {
 
     private static final long MIB = 1L << 20;

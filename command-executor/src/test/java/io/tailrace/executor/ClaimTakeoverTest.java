@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a row runs once when its worker is suspended, loses its connection or loses its partition. */
 @RealParts
+@Tag("ci")
 class ClaimTakeoverTest {
 
     /** A claim expires at most 5 s after this. */

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a row that crashes the executor's process becomes a dead letter, while other rows lose no attempts. */
 @RealParts
+@Tag("ci")
 class CrashSuspectsTest {
 
     @Test

@@ -33,12 +33,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 import org.slf4j.LoggerFactory;
 
 /** Tests that the executor recovers from database and broker outages without using attempts or duplicating effects. */
 @RealParts
+@Tag("ci")
 class ExecutorOutageTest {
 
     private static final String COUNT_COMPLETED_WITHOUT_FAILURE =

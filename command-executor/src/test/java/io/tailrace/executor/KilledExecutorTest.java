@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that each command takes effect exactly once when executor JVMs are killed or suspended. */
 @RealParts
+@Tag("ci")
 class KilledExecutorTest {
 
     /** Ignores the revision, which is raised for crash suspects. */

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
  * connections, concurrent cancels and requeues, and a partial rollout.
  */
 @RealParts
+@Tag("ci")
 class CommandContentionTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(120);

@@ -37,10 +37,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests reloading routes, and skipping or replaying the dead letters of stopped keys, while a router process runs. */
 @RealParts
+@Tag("ci")
 class LiveRouterChangesTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

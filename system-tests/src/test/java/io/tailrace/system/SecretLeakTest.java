@@ -47,6 +47,7 @@ import org.slf4j.LoggerFactory;
  * topics.
  */
 @RealParts
+@Tag("ci")
 class SecretLeakTest {
 
     private static final String SECRET = "4711-0042-secret";
@@ -97,7 +98,6 @@ class SecretLeakTest {
     }
 
     @Test
-    @Tag("ci")
     void secretAppearsOnlyInUnfinishedRowsAndPayloadTopics() throws SQLException {
         UUID delivered = insertEvent("shop.thing");
         UUID dead = insertEvent("void.thing");

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.Test;
  * names contain special characters.
  */
 @RealParts
+@Tag("ci")
 class UnusualRowsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -143,7 +144,6 @@ class UnusualRowsTest {
     }
 
     @Test
-    @Tag("ci")
     void oversizedRowsCanBeReplayedAfterLimitIsRaised() throws Exception {
         String large = "{ \"pad\" : \"" + "x".repeat(200_000) + "\"}";
         awaitDelivery(pipeline.destination("big"), insertEvent("big.small", "k", "{}"));
