@@ -46,6 +46,7 @@
         <include>README.md</include>
         <include>CHANGELOG.md</include>
         <include>docs/**/*.md</include>
+        <include>docs/*.png</include>
         <include>deploy/alerts.yml</include>
         <include>examples/*/pom.xml</include>
         <include>examples/*/src/**</include>
