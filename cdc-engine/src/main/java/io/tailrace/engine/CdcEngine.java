@@ -67,8 +67,7 @@ public final class CdcEngine implements Part {
 
     private final TailraceConfig config;
     private final EngineMetrics metrics;
-    private final Runnable halt;
-    private final BatchListener listener;
+    private final EngineHooks hooks;
     private final SourceConnections connections;
     private final CaptureProgress progress;
     private final SourceDatabase source;
@@ -100,30 +99,22 @@ public final class CdcEngine implements Part {
 
     /** Creates an engine that also reports each step of each batch to a listener. */
     public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, BatchListener listener) {
-        this(config, registry, clock, HALT, listener, EngineState.MIN_STALL_TIMEOUT);
+        this(config, registry, clock, new EngineHooks(HALT, listener, Optional.empty()));
     }
 
-    /**
-     * Creates an engine with a custom action for the case that Debezium does not stop.
-     *
-     * @param halt called if Debezium still runs after the stop timeout. Debezium then keeps the slot regardless of the
-     *     server's timeouts, so another engine can take over only after this process exits.
-     */
+    /** Creates an engine with a custom {@linkplain EngineHooks#halt action} for the case that Debezium does not stop. */
     public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, Runnable halt) {
-        this(config, registry, clock, halt, BatchListener.NONE, EngineState.MIN_STALL_TIMEOUT);
+        this(config, registry, clock, new EngineHooks(halt, BatchListener.NONE, Optional.empty()));
+    }
+
+    public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, EngineHooks hooks) {
+        this(config, registry, clock, hooks, EngineState.MIN_STALL_TIMEOUT);
     }
 
     /** @param minStallTimeout lower bound of the stall timeout, regardless of the heartbeat interval */
-    CdcEngine(
-            TailraceConfig config,
-            MeterRegistry registry,
-            Clock clock,
-            Runnable halt,
-            BatchListener listener,
-            Duration minStallTimeout) {
+    CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, EngineHooks hooks, Duration minStallTimeout) {
         this.config = Objects.requireNonNull(config);
-        this.halt = Objects.requireNonNull(halt);
-        this.listener = Objects.requireNonNull(listener);
+        this.hooks = Objects.requireNonNull(hooks);
         this.connections = new SourceConnections(config.source());
         PreflightCheck preflight = PreflightCheck.of(config);
         this.source = new SourceDatabase(connections, preflight);
@@ -286,11 +277,11 @@ public final class CdcEngine implements Part {
     }
 
     private String run(SlotLease lease) {
-        EngineRun run = new EngineRun(config, source, slotMonitor, progress, metrics, listener);
+        EngineRun run = new EngineRun(config, source, slotMonitor, progress, metrics, hooks.listener());
         currentRun = run;
         try {
             state.transitionTo(Health.State.STARTING, "");
-            run.start(lease);
+            run.start(lease, hooks.producer());
             setInterruptible(false);
             state.transitionTo(Health.State.STARTING, "slot " + config.slot() + ": resuming from the last position");
             firstOutcome.complete(true);
@@ -363,7 +354,7 @@ public final class CdcEngine implements Part {
                 component,
                 config.engine().stopTimeout().toSeconds(),
                 config.slot());
-        halt.run();
+        hooks.halt().run();
     }
 
     /** An error that needs an operator refuses the first start. Later it is retried, as for a password rotation. */

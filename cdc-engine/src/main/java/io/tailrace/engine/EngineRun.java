@@ -12,6 +12,7 @@ import io.tailrace.engine.publish.BatchPublisher;
 import io.tailrace.engine.publish.CaptureProgress;
 import io.tailrace.engine.publish.CaptureSettingsFactory;
 import io.tailrace.engine.publish.EngineTopics;
+import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.publish.ResumeCursor;
 import io.tailrace.engine.source.PreflightCheck;
@@ -103,10 +104,11 @@ final class EngineRun {
     /**
      * Executes the startup steps and returns once Debezium is started.
      *
+     * @param external replaces the engine's own producer
      * @throws StartRefused if streaming would lose or duplicate rows
      * @throws RetriableStartException if the start should be retried
      */
-    void start(SlotLease lease) throws SQLException {
+    void start(SlotLease lease, Optional<ExternalProducer> external) throws SQLException {
         // Ownership is checked first: a refused engine must not create topics.
         requireNoProblems(problemsBeforePosition(source.readState()));
         startupTimer.complete(StartupStep.PREFLIGHT);
@@ -123,9 +125,10 @@ final class EngineRun {
         startupTimer.complete(StartupStep.SLOT);
         RawProducer rawProducer = topics.createProducer();
         producer = rawProducer;
+        external.ifPresent(rawProducer::use);
         rawProducer.initTransactions();
         startupTimer.complete(StartupStep.FENCE);
-        Optional<WalPosition> last = topics.lastPosition(ids);
+        Optional<WalPosition> last = rawProducer.takeOverPosition(ids);
         startupTimer.complete(StartupStep.POSITION);
         // Read again: the previous holder could advance slot and position until it was terminated and fenced.
         SourceState facts = source.readState(last);

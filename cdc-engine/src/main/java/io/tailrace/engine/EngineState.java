@@ -107,7 +107,14 @@ final class EngineState {
             return;
         }
         String suffix = next == Health.State.WAITING ? " (the engine keeps retrying)" : "";
-        LOG.atLevel(level).log("Engine {} -> {}: slot={} {}{}", before.state(), next, slot, detail, suffix);
+        String message = "Engine %s -> %s: slot=%s %s%s".formatted(before.state(), next, slot, detail, suffix);
+        // Kafka Connect provides SLF4J 1.7, which lacks atLevel.
+        switch (level) {
+            case ERROR -> LOG.error(message);
+            case WARN -> LOG.warn(message);
+            case INFO -> LOG.info(message);
+            case DEBUG, TRACE -> LOG.debug(message);
+        }
     }
 
     private static Level level(Health.State next) {

@@ -35,6 +35,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
@@ -75,8 +76,12 @@ final class EngineFixture implements AutoCloseable {
         this.stack = stack;
         this.namespace = config.namespace();
         this.topics = config.topicNames();
-        this.engine =
-                new CdcEngine(config, registry, clock, haltCount::incrementAndGet, BatchListener.NONE, minStallTimeout);
+        this.engine = new CdcEngine(
+                config,
+                registry,
+                clock,
+                new EngineHooks(haltCount::incrementAndGet, BatchListener.NONE, Optional.empty()),
+                minStallTimeout);
     }
 
     /** Creates tables, publication, slot and source row, like {@code tailrace db migrate}. */

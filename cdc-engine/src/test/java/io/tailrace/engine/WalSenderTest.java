@@ -20,6 +20,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +52,10 @@ class WalSenderTest {
             }
         };
         try (CdcEngine engine = new CdcEngine(
-                config, new SimpleMeterRegistry(), Clock.systemUTC(), () -> {}, stall, EngineState.MIN_STALL_TIMEOUT)) {
+                config,
+                new SimpleMeterRegistry(),
+                Clock.systemUTC(),
+                new EngineHooks(() -> {}, stall, Optional.empty()))) {
             try (Connection observer = stack.connect()) {
                 engine.start();
                 stack.execute("INSERT INTO tailrace.outbox (event_name) SELECT 'a.many' FROM generate_series(1, 200)");

@@ -140,7 +140,9 @@ public final class BatchPublisher implements WalStream.ChangeSink {
 
     /** Whether more rows are expected, and the transaction is young enough to wait for them. */
     private boolean shouldKeepTransactionOpen() {
-        if (pending.commits.isEmpty() || nanoTime.getAsLong() - pending.startNanos >= MAX_TRANSACTION_NANOS) {
+        if (pending.commits.isEmpty()
+                || producer.isFull()
+                || nanoTime.getAsLong() - pending.startNanos >= MAX_TRANSACTION_NANOS) {
             return false;
         }
         WalLocation last = pending.commits.get(pending.commits.size() - 1);

@@ -95,16 +95,18 @@ public record EngineTopics(TailraceConfig config) {
 
     /** See {@link PositionTopic#readLast}. */
     public Optional<WalPosition> lastPosition(TopicIds ids) {
-        return ids.positions().isEmpty() ? Optional.empty() : positions().readLast(ids);
+        return ids.positions().isEmpty()
+                ? Optional.empty()
+                : positions().readLast(ids).map(PositionTopic.StoredPosition::position);
     }
 
     /** Creates a producer. It fences no other producer until {@link RawProducer#initTransactions} is called. */
     public RawProducer createProducer() {
         return new RawProducer(
-                config.kafka(),
-                config.namespace().engineTransactionalId(config.slot()),
-                config.topics().maxMessageBytes(),
-                config.topics().partitions(),
+                new ProducerSink(
+                        config.kafka(),
+                        config.namespace().engineTransactionalId(config.slot()),
+                        config.topics().maxMessageBytes()),
                 positions());
     }
 

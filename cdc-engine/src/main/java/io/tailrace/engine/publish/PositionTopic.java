@@ -1,6 +1,9 @@
 package io.tailrace.engine.publish;
 
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.CompactedTopicReader;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.Headers;
@@ -8,20 +11,29 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.source.WalPosition;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 
 /**
  * Stores a slot's WAL position in the compacted topic {@code <ns>.positions}. The key is the slot name and the value is
  * {@link WalPosition#toJson()}. A header holds the partition count, because the engine may be unable to read the
- * count that the router stores.
+ * count that the router stores. Another names the {@link ExternalProducer} that wrote the position, if any.
  */
 record PositionTopic(KafkaConfig kafka, String topic, String slot, int partitions) {
 
     private static final String PARTITIONS_HEADER = "partitions";
 
+    private static final String WRITER_HEADER = "writer";
+
     /** Exceeds the producers' transaction timeout, because another slot's engine may have died with an open transaction. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(90);
+
+    /** @param writer the transactional id of an external producer, or empty */
+    record StoredPosition(WalPosition position, String writer) {}
 
     /**
      * Reads the last committed position. Call it after {@code initTransactions()}; until then the previous lease holder
@@ -29,7 +41,7 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
      *
      * @throws StartRefused if the position cannot be parsed, or the partition count was raised for the same raw topics
      */
-    Optional<WalPosition> readLast(EngineTopics.TopicIds ids) {
+    Optional<StoredPosition> readLast(EngineTopics.TopicIds ids) {
         Optional<CompactedTopicReader.LatestRecord> live =
                 new CompactedTopicReader(kafka, topic).read(Bytes.utf8(slot), READ_TIMEOUT);
         if (live.isEmpty()) {
@@ -43,7 +55,8 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
                     && position.resourceIds().rawCommands().equals(ids.rawCommands())) {
                 refuseRaisedCount(live.get().headers());
             }
-            return Optional.of(position);
+            return Optional.of(new StoredPosition(
+                    position, header(live.get().headers(), WRITER_HEADER).orElse("")));
         } catch (IllegalArgumentException e) {
             StartRefused refused = new StartRefused("The position of slot %s at offset %d of %s cannot be read: %s"
                     .formatted(slot, live.get().offset(), topic, text));
@@ -52,26 +65,50 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
         }
     }
 
-    private void refuseRaisedCount(Headers headers) {
-        for (Headers.Entry header : headers.entries()) {
-            Bytes stored = header.value();
-            if (header.key().equals(PARTITIONS_HEADER)
-                    && stored != null
-                    && Integer.parseInt(stored.utf8()) < partitions) {
-                throw new StartRefused(("topics.partitions is %1$s, but the engine has mapped keys to %2$s partitions."
-                                + " Another count breaks the order of keys. Set topics.partitions to %2$s")
-                        .formatted(partitions, stored.utf8()));
-            }
+    /** Ends the open transaction of the external producer that wrote a position, and prevents further ones. */
+    void fence(String writer) {
+        try (Admin admin = KafkaClients.admin(kafka)) {
+            AdminCalls.await(admin.fenceProducers(List.of(writer)).all());
+        } catch (TransactionalIdAuthorizationException e) {
+            StartRefused refused =
+                    new StartRefused("Kafka Connect last captured slot %s, and its producer must be fenced first. %s"
+                            .formatted(
+                                    slot,
+                                    KafkaErrors.grantAdvice(
+                                            kafka.bootstrapServers(), "Write", "--transactional-id " + writer)));
+            refused.initCause(e);
+            throw refused;
         }
     }
 
-    ProducerRecord<byte[], byte[]> toRecord(WalPosition position) {
+    private void refuseRaisedCount(Headers headers) {
+        Optional<String> stored = header(headers, PARTITIONS_HEADER);
+        if (stored.isPresent() && Integer.parseInt(stored.get()) < partitions) {
+            throw new StartRefused(("topics.partitions is %1$s, but the engine has mapped keys to %2$s partitions."
+                            + " Another count breaks the order of keys. Set topics.partitions to %2$s")
+                    .formatted(partitions, stored.get()));
+        }
+    }
+
+    private static Optional<String> header(Headers headers, String name) {
+        return headers.entries().stream()
+                .filter(header -> header.key().equals(name))
+                .flatMap(header -> Stream.ofNullable(header.value()))
+                .map(Bytes::utf8)
+                .findFirst();
+    }
+
+    /** @param writer see {@link StoredPosition} */
+    ProducerRecord<byte[], byte[]> toRecord(WalPosition position, String writer) {
         ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(
                 topic,
                 0,
                 slot.getBytes(StandardCharsets.UTF_8),
                 position.toJson().getBytes(StandardCharsets.UTF_8));
         record.headers().add(PARTITIONS_HEADER, Integer.toString(partitions).getBytes(StandardCharsets.UTF_8));
+        if (!writer.isEmpty()) {
+            record.headers().add(WRITER_HEADER, writer.getBytes(StandardCharsets.UTF_8));
+        }
         return record;
     }
 }

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,7 +115,7 @@ public final class GapRecovery {
                 throw new StartRefused(problems.stream().map(Problem::text).toList());
             }
             if (request.dryRun()) {
-                return dryRun(assess(topics.ids()));
+                return dryRun(assess(topics.ids(), topics::lastPosition));
             }
             EngineTopics.TopicIds ids = topics.ensure(config.topics().autoCreate());
             lease.verifyHeld();
@@ -125,7 +126,7 @@ public final class GapRecovery {
             }
             try (RawProducer producer = topics.createProducer()) {
                 producer.initTransactions();
-                PreflightResult assessment = assess(ids);
+                PreflightResult assessment = assess(ids, producer::takeOverPosition);
                 RecoveryResult outcome = request.mode() == RecoveryRequest.RecoveryMode.FROM_TABLE
                         ? publishFromTables(assessment, lease, producer)
                         : acceptGap(assessment, lease);
@@ -148,8 +149,10 @@ public final class GapRecovery {
         }
     }
 
-    private PreflightResult assess(EngineTopics.TopicIds ids) throws SQLException {
-        Optional<WalPosition> last = topics.lastPosition(ids);
+    private PreflightResult assess(
+            EngineTopics.TopicIds ids, Function<EngineTopics.TopicIds, Optional<WalPosition>> position)
+            throws SQLException {
+        Optional<WalPosition> last = position.apply(ids);
         return preflight.assess(source.readState(last), last, ids.rawEvents(), ids.rawCommands());
     }
 

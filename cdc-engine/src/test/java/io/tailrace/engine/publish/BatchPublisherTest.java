@@ -62,6 +62,7 @@ class BatchPublisherTest {
             assertThat(fixture.transactions).containsExactly(3 * LARGE_BATCH);
             assertThat(stack.reader().read(fixture.topic)).hasSize(3 * LARGE_BATCH);
             assertThat(fixture.positions.readLast(new EngineTopics.TopicIds("", "", "")))
+                    .map(PositionTopic.StoredPosition::position)
                     .contains(fixture.cursor.position().withDefaultTimes(0));
         }
     }
@@ -155,7 +156,8 @@ class BatchPublisherTest {
             KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
             this.positions = new PositionTopic(
                     kafka, stack.createTopic("positions", 1, Map.of("cleanup.policy", "compact")), "slot", 1);
-            this.producer = new RawProducer(kafka, stack.namespace() + ".publisher", 1 << 20, 1, positions);
+            this.producer =
+                    new RawProducer(new ProducerSink(kafka, stack.namespace() + ".publisher", 1 << 20), positions);
             producer.initTransactions();
             this.publisher = new BatchPublisher(
                     new ChangeMapper(new CaptureSettings(

@@ -1,0 +1,82 @@
+package io.tailrace.engine.publish;
+
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.contract.config.KafkaConfig;
+import java.time.Duration;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+
+/** The engine's own transactional Kafka producer. Compression is off unless configured. */
+final class ProducerSink implements RecordSink {
+
+    /** A stop must not wait for a broker that is down. */
+    private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
+
+    private final KafkaProducer<byte[], byte[]> producer;
+    private boolean open;
+
+    /**
+     * Creates the producer without initializing transactions.
+     *
+     * @param transactionalId one per slot, so that a new producer fences the previous one
+     * @param maxMessageBytes the raw topics' size limit
+     */
+    ProducerSink(KafkaConfig kafka, String transactionalId, int maxMessageBytes) {
+        Map<String, Object> settings = ClientSettings.producer(kafka);
+        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, transactionalId);
+        settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, maxMessageBytes);
+        // The topic's limit applies to a whole batch.
+        int batchBytes = Integer.parseInt(settings.getOrDefault(ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024)
+                .toString()
+                .strip());
+        settings.put(
+                ProducerConfig.BATCH_SIZE_CONFIG,
+                Math.min(batchBytes, RawProducer.lessCompressionMargin(maxMessageBytes)));
+        settings.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(32L << 20, 2L * maxMessageBytes));
+        // Fills batches without adding latency, because a commit flushes immediately.
+        settings.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 100);
+        settings.putIfAbsent(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, ClientSettings.TRANSACTION_RETRY_MILLIS);
+        // A long outage fails the batch and restarts the run, so that a stop never waits for more than one attempt.
+        settings.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, 60_000);
+        settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 30_000);
+        settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000);
+        settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 30_000);
+        this.producer = KafkaClients.producer(settings);
+    }
+
+    void initTransactions() {
+        producer.initTransactions();
+    }
+
+    @Override
+    public void send(ProducerRecord<byte[], byte[]> record) {
+        ensureTransaction();
+        producer.send(record);
+    }
+
+    @Override
+    public void commit() {
+        ensureTransaction();
+        producer.commitTransaction();
+        open = false;
+    }
+
+    private void ensureTransaction() {
+        if (!open) {
+            producer.beginTransaction();
+            open = true;
+        }
+    }
+
+    /**
+     * Aborts an open transaction, so that consumers do not wait for it. If the broker is unreachable, the next producer
+     * aborts it.
+     */
+    @Override
+    public void close() {
+        producer.close(CLOSE_TIMEOUT);
+    }
+}

@@ -1,0 +1,133 @@
+package io.tailrace.engine;
+
+import static io.tailrace.engine.EngineFixture.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.publish.BatchListener;
+import io.tailrace.engine.publish.ExternalProducer;
+import io.tailrace.engine.publish.RecordSink;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.junit.jupiter.api.Test;
+
+/** Tests that an engine fences the producer of a Kafka Connect task that it replaces. */
+@RealParts
+class ExternalProducerTest {
+
+    private static final String INSERT =
+            "INSERT INTO tailrace.outbox (event_name, ordering_key) VALUES ('a.b', 'k') RETURNING id";
+
+    @Test
+    void transactionThatWasHandedOverCannotCommitAfterTakeover(Stack stack) throws SQLException {
+        EngineFixture.migrate(stack);
+        TailraceConfig config = EngineFixture.config(stack);
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, stack.namespace() + "-connector-0");
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(settings)) {
+            producer.initTransactions();
+            DelayingProducer external = new DelayingProducer(
+                    producer,
+                    stack.namespace() + "-connector-0",
+                    config.topicNames().rawEvents());
+            String first;
+            try (CdcEngine task = new CdcEngine(
+                    config,
+                    new SimpleMeterRegistry(),
+                    Clock.systemUTC(),
+                    new EngineHooks(() -> {}, BatchListener.NONE, Optional.of(external)))) {
+                task.start();
+                await().atMost(TIMEOUT).until(() -> task.health().isReady());
+                first = EngineFixture.query(stack, INSERT);
+                await().atMost(TIMEOUT).until(external.delayed::isDone);
+            }
+
+            try (EngineFixture successor = new EngineFixture(stack).started()) {
+                successor.awaitRecord(successor.topics.rawEvents(), first);
+                boolean committed = external.tryCommit(external.delayed.join());
+                String second = EngineFixture.query(stack, INSERT);
+                successor.awaitRecord(successor.topics.rawEvents(), second);
+
+                assertThat(stack.reader().read(successor.topics.rawEvents()))
+                        .extracting(record -> EngineFixture.header(record, "ce_id"))
+                        .containsExactly(first, second);
+                assertThat(committed).isFalse();
+            }
+        }
+    }
+
+    /** Commits positions, but keeps the first transaction with a row and fails all later ones, like a frozen worker. */
+    private static final class DelayingProducer implements ExternalProducer, RecordSink {
+
+        final CompletableFuture<List<ProducerRecord<byte[], byte[]>>> delayed = new CompletableFuture<>();
+        private final List<ProducerRecord<byte[], byte[]>> records = new ArrayList<>();
+        private final KafkaProducer<byte[], byte[]> producer;
+        private final String id;
+        private final String rawTopic;
+
+        DelayingProducer(KafkaProducer<byte[], byte[]> producer, String id, String rawTopic) {
+            this.producer = producer;
+            this.id = id;
+            this.rawTopic = rawTopic;
+        }
+
+        @Override
+        public String transactionalId() {
+            return id;
+        }
+
+        @Override
+        public RecordSink open() {
+            if (delayed.isDone()) {
+                throw new KafkaException("frozen");
+            }
+            return this;
+        }
+
+        @Override
+        public void send(ProducerRecord<byte[], byte[]> record) {
+            records.add(record);
+        }
+
+        @Override
+        public void commit() {
+            List<ProducerRecord<byte[], byte[]>> transaction = List.copyOf(records);
+            records.clear();
+            if (transaction.stream().anyMatch(record -> record.topic().equals(rawTopic))) {
+                delayed.complete(transaction);
+            }
+            if (delayed.isDone() || !tryCommit(transaction)) {
+                throw new KafkaException("frozen");
+            }
+        }
+
+        boolean tryCommit(List<ProducerRecord<byte[], byte[]>> transaction) {
+            try {
+                producer.beginTransaction();
+                transaction.forEach(producer::send);
+                producer.commitTransaction();
+                return true;
+            } catch (KafkaException fenced) {
+                return false;
+            }
+        }
+
+        @Override
+        public void close() {}
+    }
+}
