@@ -9,6 +9,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.runtime.config.TextFile;
 import io.tailrace.runtime.parts.ConfigReloader;
+import io.tailrace.runtime.parts.MonitoringServer;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.runtime.parts.RunningParts;
 import java.io.PrintWriter;
@@ -50,8 +51,9 @@ public record TailraceService(
                 .toList();
         try (RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).start();
                 ConfigReloader reloader = watchFile(running);
-                MonitoringServer http =
-                        config.http().enabled() ? MonitoringServer.start(config.http(), metrics, running::all) : null) {
+                MonitoringServer http = config.http().enabled()
+                        ? MonitoringServer.start(config.http(), metrics::scrape, running::all)
+                        : null) {
             return awaitShutdownOrFailure(running, shutdown, err, onReady);
         }
     }

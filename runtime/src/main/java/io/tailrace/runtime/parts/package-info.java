@@ -1,4 +1,4 @@
-/** Creates, supervises, reloads and stops the parts of a process. */
+/** Creates, supervises, monitors, reloads and stops the parts of a process. */
 @NullMarked
 package io.tailrace.runtime.parts;
 

@@ -1,8 +1,7 @@
-package io.tailrace.cli.runtime;
+package io.tailrace.runtime.parts;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
@@ -43,9 +42,13 @@ public final class MonitoringServer implements AutoCloseable {
         this.threads = threads;
     }
 
-    /** @throws StartRefused if the address cannot be bound */
-    public static MonitoringServer start(
-            HttpConfig config, PrometheusMeterRegistry metrics, Supplier<List<Part>> parts) {
+    /**
+     * Starts listening.
+     *
+     * @param metrics returns the text that Prometheus scrapes
+     * @throws StartRefused if the address cannot be bound
+     */
+    public static MonitoringServer start(HttpConfig config, Supplier<String> metrics, Supplier<List<Part>> parts) {
         // The JDK reads these once, before it creates its first server. By default there is no timeout.
         System.getProperties().putIfAbsent("sun.net.httpserver.maxReqTime", TIMEOUT_SECONDS);
         System.getProperties().putIfAbsent("sun.net.httpserver.maxRspTime", TIMEOUT_SECONDS);
@@ -58,7 +61,7 @@ public final class MonitoringServer implements AutoCloseable {
         ExecutorService threads = Executors.newFixedThreadPool(THREADS, task -> Daemons.thread("tailrace-http", task));
 
         server.setExecutor(threads);
-        server.createContext("/metrics", exchange -> respond(exchange, "/metrics", 200, metrics::scrape));
+        server.createContext("/metrics", exchange -> respond(exchange, "/metrics", 200, metrics));
         server.createContext("/health/live", exchange -> {
             boolean live = parts.get().stream().noneMatch(part -> part.health().state() == Health.State.FAILED);
             respond(exchange, "/health/live", live ? 200 : 503, () -> healthReport(parts.get()));

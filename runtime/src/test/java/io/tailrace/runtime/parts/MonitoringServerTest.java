@@ -1,4 +1,4 @@
-package io.tailrace.cli.runtime;
+package io.tailrace.runtime.parts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,8 +21,8 @@ class MonitoringServerTest {
     @Test
     void incompleteRequestsDoNotBlockOtherClients() throws Exception {
         List<Socket> stalledClients = new ArrayList<>();
-        try (MonitoringServer listener = MonitoringServer.start(
-                new HttpConfig(true, "127.0.0.1", 0), ProcessMetrics.createRegistry(), List::of)) {
+        try (MonitoringServer listener =
+                MonitoringServer.start(new HttpConfig(true, "127.0.0.1", 0), () -> "", List::of)) {
             for (int i = 0; i < 4; i++) {
                 Socket socket = new Socket("127.0.0.1", listener.port());
                 stalledClients.add(socket);
