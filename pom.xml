@@ -29,6 +29,7 @@
     <module>operations</module>
     <module>console</module>
     <module>runtime</module>
+    <module>connect</module>
     <module>spring/boot</module>
     <module>spring/modulith</module>
     <module>spring/boot3</module>
@@ -631,6 +632,11 @@
               </manifestEntries>
             </archive>
           </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-assembly-plugin</artifactId>
+          <version>3.7.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

@@ -68,6 +68,7 @@ class ArchitectureTest {
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("console", Set.of("contract", "operations")),
             Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
+            Map.entry("connect", Set.of("contract", "broker", "engine", "runtime")),
             Map.entry(
                     "spring",
                     Set.of("contract", "client", "postgres", "executor", "jackson3", "testing", "runtime", "console")),

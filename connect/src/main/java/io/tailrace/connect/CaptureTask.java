@@ -1,0 +1,153 @@
+package io.tailrace.connect;
+
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.CdcEngine;
+import io.tailrace.engine.EngineHooks;
+import io.tailrace.engine.publish.BatchListener;
+import io.tailrace.engine.publish.ExternalProducer;
+import io.tailrace.engine.publish.RecordSink;
+import io.tailrace.runtime.parts.MonitoringServer;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.source.SourceTask;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The Kafka Connect task that runs a {@link CdcEngine} and returns its transactions from {@link #poll}. The engine
+ * retries database outages; a refusal fails the task. Connect calls all methods on the task's thread.
+ */
+public final class CaptureTask extends SourceTask {
+
+    /** Connect can pause or stop a task only between polls. */
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+
+    private record Capture(CdcEngine engine, TransactionHandover handover, Thread starter) {}
+
+    private @Nullable MonitoringServer monitoring;
+    private @Nullable Capture capture;
+    private volatile @Nullable RuntimeException startFailure;
+
+    /** Called by Kafka Connect through reflection. */
+    public CaptureTask() {}
+
+    @Override
+    public String version() {
+        return CaptureConnector.VERSION;
+    }
+
+    @Override
+    public void start(Map<String, String> properties) {
+        requireSupportedWorker();
+        ProducerSettings producer = ProducerObserver.settingsOf(String.valueOf(properties.get("name")))
+                .filter(settings -> context.transactionContext() != null)
+                .orElseThrow(
+                        () -> new ConnectException(
+                                "Tailrace needs distributed workers with"
+                                        + " exactly.once.source.support=enabled, and the settings of connect-config/tailrace-capture.json"));
+        // The engine derives the largest row from the compression.
+        TailraceConfig config = new ConnectorSettings(properties)
+                .config(Map.of("kafka.properties.compression.type", producer.compression()));
+        producer.requireSuitable(config.topics().maxMessageBytes());
+
+        TransactionHandover handover = new TransactionHandover(config.slot());
+        PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        // An engine that cannot stop fails its task. It must not end the worker.
+        EngineHooks hooks = new EngineHooks(
+                () -> {}, BatchListener.NONE, Optional.of(new TaskProducer(producer, config.kafka(), handover)));
+        CdcEngine engine = new CdcEngine(config, metrics, Clock.systemUTC(), hooks);
+        if (config.http().enabled()) {
+            monitoring = MonitoringServer.start(config.http(), metrics::scrape, () -> List.of(engine));
+        }
+        // The engine may commit while it starts, and Connect polls only after this method has returned.
+        capture = new Capture(engine, handover, Daemons.start("tailrace-start-" + config.slot(), () -> start(engine)));
+    }
+
+    private void start(CdcEngine engine) {
+        try {
+            engine.start();
+        } catch (RuntimeException e) {
+            startFailure = e;
+        }
+    }
+
+    private static void requireSupportedWorker() {
+        try {
+            Class.forName("org.apache.kafka.common.utils.Sanitizer");
+        } catch (ClassNotFoundException e) {
+            throw new ConnectException(
+                    "Debezium 3.6 does not run on Kafka Connect 4.4 or later. Use a 4.3 worker, or `tailrace run engine`",
+                    e);
+        }
+    }
+
+    @Override
+    public List<SourceRecord> poll() throws InterruptedException {
+        Capture running = Objects.requireNonNull(capture);
+        RuntimeException failure = startFailure;
+        if (failure != null) {
+            throw new ConnectException(failure.getMessage(), failure);
+        }
+        Health health = running.engine().health();
+        if (health.state() == Health.State.FAILED) {
+            throw new ConnectException(health.detail());
+        }
+        List<SourceRecord> transaction = running.handover().take(POLL_TIMEOUT);
+        if (!transaction.isEmpty()) {
+            context.transactionContext().commitTransaction(transaction.get(transaction.size() - 1));
+        }
+        return transaction;
+    }
+
+    /** With exactly-once support, Connect calls this after the record's transaction has committed. */
+    @Override
+    public void commitRecord(SourceRecord record, @Nullable RecordMetadata metadata) {
+        Objects.requireNonNull(capture).handover().committed(record);
+    }
+
+    @Override
+    public void stop() {
+        if (monitoring != null) {
+            monitoring.close();
+        }
+        if (capture == null) {
+            return;
+        }
+        capture.handover().stop();
+        capture.starter().interrupt();
+        try {
+            capture.starter().join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            capture.engine().close();
+        }
+    }
+
+    /** Connect's producer, as the engine sees it. */
+    private record TaskProducer(ProducerSettings settings, KafkaConfig kafka, TransactionHandover handover)
+            implements ExternalProducer {
+
+        @Override
+        public String transactionalId() {
+            return settings.transactionalId();
+        }
+
+        @Override
+        public RecordSink open() {
+            settings.requireInCluster(kafka);
+            return handover.open();
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Runs the engine as a Kafka Connect source connector. Connect's producer writes the records and the position. */
+@NullMarked
+package io.tailrace.connect;
+
+import org.jspecify.annotations.NullMarked;
