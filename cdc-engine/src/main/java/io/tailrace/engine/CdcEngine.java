@@ -123,7 +123,7 @@ public final class CdcEngine implements Part {
         this.state = new EngineState(config.slot(), config.engine(), progress, minStallTimeout);
         this.metrics = new EngineMetrics(registry, config.slot(), progress, state::health);
         this.candidate = new SlotLease.Candidate(connections, config.slot());
-        this.standbyCheck = new StandbyCheck(config, source);
+        this.standbyCheck = new StandbyCheck(config, source, hooks.producer());
         this.supervisor = new Thread(this::supervise, "tailrace-engine-" + config.slot());
     }
 

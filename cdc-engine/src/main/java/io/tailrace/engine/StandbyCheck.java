@@ -7,6 +7,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.engine.publish.EngineTopics;
+import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.source.PreflightCheck.Problem;
 import io.tailrace.engine.source.SourceDatabase;
 import java.sql.SQLException;
@@ -38,14 +39,16 @@ final class StandbyCheck {
 
     private final TailraceConfig config;
     private final SourceDatabase source;
+    private final Optional<ExternalProducer> external;
 
     private volatile boolean passed;
     private volatile long nextCheckNanos = System.nanoTime();
     private @Nullable CompletableFuture<String> running;
 
-    StandbyCheck(TailraceConfig config, SourceDatabase source) {
+    StandbyCheck(TailraceConfig config, SourceDatabase source, Optional<ExternalProducer> external) {
         this.config = Objects.requireNonNull(config);
         this.source = Objects.requireNonNull(source);
+        this.external = external;
     }
 
     /**
@@ -77,9 +80,8 @@ final class StandbyCheck {
         try {
             String problems = source.problems().stream().map(Problem::text).collect(Collectors.joining("; "));
             if (problems.isEmpty()) {
-                EngineTopics topics = new EngineTopics(config);
-                var unused = topics.lastPosition(topics.ensure(false));
-                topics.createProducer().close();
+                new EngineTopics(config).checkTakeover();
+                external.ifPresent(ExternalProducer::verify);
                 passed = true;
                 LOG.info(
                         "This standby engine is ready to take over if the active one stops: slot={} tookMs={}",

@@ -11,6 +11,8 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.publish.RecordSink;
+import io.tailrace.engine.recovery.GapRecovery;
+import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
@@ -24,17 +26,19 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that an engine fences the producer of a Kafka Connect task that it replaces. */
+/** Tests that an engine and a recovery fence the producer of a Kafka Connect task that they replace. */
 @RealParts
 class ExternalProducerTest {
 
     private static final String INSERT =
             "INSERT INTO tailrace.outbox (event_name, ordering_key) VALUES ('a.b', 'k') RETURNING id";
 
-    @Test
-    void transactionThatWasHandedOverCannotCommitAfterTakeover(Stack stack) throws SQLException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void transactionThatWasHandedOverCannotCommitAfterTakeover(boolean recoveryFirst, Stack stack) throws SQLException {
         EngineFixture.migrate(stack);
         TailraceConfig config = EngineFixture.config(stack);
         Map<String, Object> settings = ClientSettings.producer(config.kafka());
@@ -45,6 +49,12 @@ class ExternalProducerTest {
                     producer,
                     stack.namespace() + "-connector-0",
                     config.topicNames().rawEvents());
+            // Otherwise a successor would not know whom to fence.
+            CompletableFuture<List<String>> writersAtFirstCommit = new CompletableFuture<>();
+            external.beforeCommit = () -> writersAtFirstCommit.complete(
+                    stack.reader().read(config.topicNames().positions()).stream()
+                            .map(record -> EngineFixture.header(record, "writer"))
+                            .toList());
             String first;
             try (CdcEngine task = new CdcEngine(
                     config,
@@ -57,6 +67,11 @@ class ExternalProducerTest {
                 await().atMost(TIMEOUT).until(external.delayed::isDone);
             }
 
+            if (recoveryFirst) {
+                RecoveryRequest request = new RecoveryRequest(
+                        RecoveryRequest.RecoveryMode.FROM_TABLE, false, Optional.empty(), "test", "");
+                new GapRecovery(config, request, Clock.systemUTC(), line -> {}).run();
+            }
             try (EngineFixture successor = new EngineFixture(stack).started()) {
                 successor.awaitRecord(successor.topics.rawEvents(), first);
                 boolean committed = external.tryCommit(external.delayed.join());
@@ -67,6 +82,7 @@ class ExternalProducerTest {
                         .extracting(record -> EngineFixture.header(record, "ce_id"))
                         .containsExactly(first, second);
                 assertThat(committed).isFalse();
+                assertThat(writersAtFirstCommit.join()).containsExactly(external.transactionalId());
             }
         }
     }
@@ -79,6 +95,7 @@ class ExternalProducerTest {
         private final KafkaProducer<byte[], byte[]> producer;
         private final String id;
         private final String rawTopic;
+        Runnable beforeCommit = () -> {};
 
         DelayingProducer(KafkaProducer<byte[], byte[]> producer, String id, String rawTopic) {
             this.producer = producer;
@@ -90,6 +107,9 @@ class ExternalProducerTest {
         public String transactionalId() {
             return id;
         }
+
+        @Override
+        public void verify() {}
 
         @Override
         public RecordSink open() {
@@ -106,6 +126,7 @@ class ExternalProducerTest {
 
         @Override
         public void commit() {
+            beforeCommit.run();
             List<ProducerRecord<byte[], byte[]>> transaction = List.copyOf(records);
             records.clear();
             if (transaction.stream().anyMatch(record -> record.topic().equals(rawTopic))) {

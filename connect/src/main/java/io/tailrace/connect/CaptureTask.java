@@ -11,7 +11,6 @@ import io.tailrace.engine.EngineHooks;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.publish.RecordSink;
-import io.tailrace.runtime.parts.MonitoringServer;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -35,9 +34,9 @@ public final class CaptureTask extends SourceTask {
 
     private record Capture(CdcEngine engine, TransactionHandover handover, Thread starter) {}
 
-    private @Nullable MonitoringServer monitoring;
+    private @Nullable TaskMonitoring monitoring;
     private @Nullable Capture capture;
-    private volatile @Nullable RuntimeException startFailure;
+    private volatile @Nullable Throwable startFailure;
 
     /** Called by Kafka Connect through reflection. */
     public CaptureTask() {}
@@ -68,7 +67,7 @@ public final class CaptureTask extends SourceTask {
                 () -> {}, BatchListener.NONE, Optional.of(new TaskProducer(producer, config.kafka(), handover)));
         CdcEngine engine = new CdcEngine(config, metrics, Clock.systemUTC(), hooks);
         if (config.http().enabled()) {
-            monitoring = MonitoringServer.start(config.http(), metrics::scrape, () -> List.of(engine));
+            monitoring = new TaskMonitoring(config.http(), metrics::scrape, engine);
         }
         // The engine may commit while it starts, and Connect polls only after this method has returned.
         capture = new Capture(engine, handover, Daemons.start("tailrace-start-" + config.slot(), () -> start(engine)));
@@ -77,7 +76,7 @@ public final class CaptureTask extends SourceTask {
     private void start(CdcEngine engine) {
         try {
             engine.start();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             startFailure = e;
         }
     }
@@ -95,7 +94,10 @@ public final class CaptureTask extends SourceTask {
     @Override
     public List<SourceRecord> poll() throws InterruptedException {
         Capture running = Objects.requireNonNull(capture);
-        RuntimeException failure = startFailure;
+        if (monitoring != null) {
+            monitoring.ensureListening();
+        }
+        Throwable failure = startFailure;
         if (failure != null) {
             throw new ConnectException(failure.getMessage(), failure);
         }
@@ -145,8 +147,12 @@ public final class CaptureTask extends SourceTask {
         }
 
         @Override
-        public RecordSink open() {
+        public void verify() {
             settings.requireInCluster(kafka);
+        }
+
+        @Override
+        public RecordSink open() {
             return handover.open();
         }
     }

@@ -54,6 +54,7 @@ final class ConnectCluster implements AutoCloseable {
     private final Map<String, JavaProcess> workers = new LinkedHashMap<>();
 
     private final List<JavaProcess> started = new ArrayList<>();
+    private final int metricsPort = freePort();
 
     ConnectCluster(Stack stack, Path directory) throws IOException {
         this.stack = stack;
@@ -73,10 +74,7 @@ final class ConnectCluster implements AutoCloseable {
 
     /** Starts a worker on a new port, without waiting for it. */
     void addWorker() throws IOException {
-        String id;
-        try (ServerSocket socket = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-            id = "127.0.0.1:" + socket.getLocalPort();
-        }
+        String id = "127.0.0.1:" + freePort();
         Properties settings = new Properties();
         RepositoryFiles.properties("connect-config/worker.properties")
                 .forEach((key, value) -> settings.put(key, value.replace("shop.", stack.namespace() + ".")));
@@ -117,6 +115,20 @@ final class ConnectCluster implements AutoCloseable {
         workers.put(id, worker);
     }
 
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    String metrics() throws IOException, InterruptedException {
+        return http.send(
+                        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + metricsPort + "/metrics"))
+                                .build(),
+                        HttpResponse.BodyHandlers.ofString())
+                .body();
+    }
+
     private static String workerClassPath() {
         return Pattern.compile(File.pathSeparator)
                         .splitAsStream(JavaProcess.CLASS_PATH)
@@ -138,7 +150,7 @@ final class ConnectCluster implements AutoCloseable {
                 .put("tailrace.kafka.bootstrap-servers", stack.bootstrapServers())
                 .put("tailrace.topics.partitions", "3")
                 .put("tailrace.engine.heartbeat-interval", "500ms")
-                .put("tailrace.http.port", "0");
+                .put("tailrace.http.port", Integer.toString(metricsPort));
         return request;
     }
 

@@ -98,6 +98,7 @@ class ConnectTest {
         assertThat(captureSamples()).containsExactlyElementsOf(fromEngine);
         assertThat(cluster.send("GET", CONNECTOR + "/topics", "").body())
                 .contains(pipeline.topics().rawEvents());
+        assertThat(cluster.metrics()).containsPattern("tailrace_engine_lease_held\\S+ 1");
 
         cluster.call("PUT", CONNECTOR + "/pause", "");
         cluster.awaitTask("PAUSED");

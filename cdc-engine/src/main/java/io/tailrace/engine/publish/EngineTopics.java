@@ -100,6 +100,16 @@ public record EngineTopics(TailraceConfig config) {
                 : positions().readLast(ids).map(PositionTopic.StoredPosition::position);
     }
 
+    /** Runs the steps of a takeover that change nothing, and fails as the takeover would. */
+    public void checkTakeover() {
+        positions()
+                .readLast(ensure(false))
+                .map(PositionTopic.StoredPosition::writer)
+                .filter(writer -> !writer.isEmpty())
+                .ifPresent(positions()::requireAccess);
+        createProducer().close();
+    }
+
     /** Creates a producer. It fences no other producer until {@link RawProducer#initTransactions} is called. */
     public RawProducer createProducer() {
         return new RawProducer(

@@ -6,6 +6,9 @@ public interface ExternalProducer {
     /** The id that a successor must fence. */
     String transactionalId();
 
+    /** @throws io.tailrace.contract.StartRefused if the producer cannot be used */
+    void verify();
+
     /**
      * Returns the sink for one run of the engine.
      *

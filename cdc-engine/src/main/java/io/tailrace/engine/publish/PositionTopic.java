@@ -13,10 +13,13 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
+import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 
 /**
  * Stores a slot's WAL position in the compacted topic {@code <ns>.positions}. The key is the slot name and the value is
@@ -67,8 +70,22 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
 
     /** Ends the open transaction of the external producer that wrote a position, and prevents further ones. */
     void fence(String writer) {
+        callForWriter(writer, admin -> admin.fenceProducers(List.of(writer)).all());
+    }
+
+    /** @throws StartRefused if this principal has no right to the writer's transactional id */
+    void requireAccess(String writer) {
+        try {
+            callForWriter(
+                    writer, admin -> admin.describeTransactions(List.of(writer)).all());
+        } catch (TransactionalIdNotFoundException expired) {
+            // The broker checks the right first.
+        }
+    }
+
+    private void callForWriter(String writer, Function<Admin, Future<?>> call) {
         try (Admin admin = KafkaClients.admin(kafka)) {
-            AdminCalls.await(admin.fenceProducers(List.of(writer)).all());
+            AdminCalls.await(call.apply(admin));
         } catch (TransactionalIdAuthorizationException e) {
             StartRefused refused =
                     new StartRefused("Kafka Connect last captured slot %s, and its producer must be fenced first. %s"

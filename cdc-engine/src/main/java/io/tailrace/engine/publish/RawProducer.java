@@ -52,6 +52,7 @@ public final class RawProducer implements AutoCloseable {
 
     /** Writes through the given producer. Call it before {@link #initTransactions}. */
     public void use(ExternalProducer producer) {
+        producer.verify();
         external = producer.open();
         externalId = producer.transactionalId();
     }
