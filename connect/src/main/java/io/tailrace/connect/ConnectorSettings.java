@@ -10,7 +10,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
-import org.apache.kafka.common.config.ConfigDef.Type;
 import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.errors.ConnectException;
 
@@ -37,14 +36,14 @@ final class ConnectorSettings {
     /** Describes the usual keys to user interfaces. Any other key of Tailrace is accepted too. */
     static ConfigDef definition() {
         return new ConfigDef()
-                .define(PREFIX + "namespace", Type.STRING, null, Importance.HIGH, "Prefix of topics and slots.")
-                .define(PREFIX + "source.host", Type.STRING, null, Importance.HIGH, "Host of the database.")
-                .define(PREFIX + "source.database", Type.STRING, null, Importance.HIGH, "Name of the database.")
-                .define(PREFIX + "source.user", Type.STRING, null, Importance.HIGH, "The engine's database role.")
-                .define(PREFIX + "source.password", Type.PASSWORD, null, Importance.HIGH, "The role's password.")
+                .define(PREFIX + "namespace", ConfigDef.Type.STRING, null, Importance.HIGH, "Prefix of topics and slots.")
+                .define(PREFIX + "source.host", ConfigDef.Type.STRING, null, Importance.HIGH, "Host of the database.")
+                .define(PREFIX + "source.database", ConfigDef.Type.STRING, null, Importance.HIGH, "Name of the database.")
+                .define(PREFIX + "source.user", ConfigDef.Type.STRING, null, Importance.HIGH, "The engine's database role.")
+                .define(PREFIX + "source.password", ConfigDef.Type.PASSWORD, null, Importance.HIGH, "The role's password.")
                 .define(
                         PREFIX + "kafka.bootstrap-servers",
-                        Type.STRING,
+                        ConfigDef.Type.STRING,
                         null,
                         Importance.HIGH,
                         "The worker's Kafka cluster.");

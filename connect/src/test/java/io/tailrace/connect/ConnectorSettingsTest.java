@@ -83,7 +83,7 @@ class ConnectorSettingsTest {
     @Test
     void refusesProducerThatCannotSendEveryRow() {
         ProducerSettings producer = ProducerSettings.of(
-                        Map.of("transactional.id", "a", "transaction.timeout.ms", 90_000, "batch.size", "40000000"))
+                        Map.of("transactional.id", "a", "transaction.timeout.ms", "90000", "batch.size", "40000000"))
                 .orElseThrow();
 
         assertThatThrownBy(() -> producer.requireSuitable(64 << 20))

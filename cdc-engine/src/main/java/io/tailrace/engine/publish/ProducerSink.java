@@ -54,7 +54,7 @@ final class ProducerSink implements RecordSink {
     @Override
     public void send(ProducerRecord<byte[], byte[]> record) {
         ensureTransaction();
-        producer.send(record);
+        var unused = producer.send(record);
     }
 
     @Override
