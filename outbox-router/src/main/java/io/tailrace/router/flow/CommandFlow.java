@@ -43,9 +43,7 @@ final class CommandFlow {
 
     private final TaskView task;
     private final ReplyFlows subscriptions;
-    /** The flow of the commands channel. It owns the lanes and handles executors' replies. */
-    private final ReplyFlow subscription;
-
+    private final RedeliveryFlow lanes;
     private final DeadLetterPlanner deadLetters;
     private final SourceEpochs epochs;
     private final String dueTopic;
@@ -53,8 +51,8 @@ final class CommandFlow {
     CommandFlow(TaskView task, ReplyFlows subscriptions) {
         this.task = task;
         this.subscriptions = subscriptions;
-        this.subscription = subscriptions.serve(Topics.COMMANDS);
-        this.deadLetters = subscription.deadLetters;
+        this.lanes = subscriptions.serve(Topics.COMMANDS);
+        this.deadLetters = lanes.deadLetters;
         this.epochs = new SourceEpochs(task.history);
         this.dueTopic = task.topics.commands();
     }
@@ -193,9 +191,9 @@ final class CommandFlow {
 
     /** Also handles stopped rows: discarding a dead letter cancels its command. */
     private Plan cancel(DecodedRecord control, Place at) {
-        return subscription.isStopped(control, at)
+        return lanes.isStopped(control, at)
                 ? updateLane(control, LaneEvent.Kind.SKIPPED, at, 0)
-                        .then(() -> subscription.markFinished(control, control.revision()))
+                        .then(() -> lanes.markFinished(control, control.revision()))
                 : updateLane(control, LaneEvent.Kind.EXPEDITED, at, 0);
     }
 
@@ -204,19 +202,19 @@ final class CommandFlow {
      * reply decides.
      */
     private Plan skip(DecodedRecord control, Place at) {
-        LaneEvent.Kind kind = subscription.isStopped(control, at) ? LaneEvent.Kind.SKIPPED : LaneEvent.Kind.RESCHEDULED;
-        return updateLane(control, kind, at, 0).then(() -> subscription.markFinished(control, control.revision() - 1));
+        LaneEvent.Kind kind = lanes.isStopped(control, at) ? LaneEvent.Kind.SKIPPED : LaneEvent.Kind.RESCHEDULED;
+        return updateLane(control, kind, at, 0).then(() -> lanes.markFinished(control, control.revision() - 1));
     }
 
     private Plan dispatchOverdue(DecodedRecord control) {
         return withStopCheck(
-                control, reschedule(control, LaneEvent.Kind.OVERDUE, 0).then(() -> subscription.checkHead(control)));
+                control, reschedule(control, LaneEvent.Kind.OVERDUE, 0).then(() -> lanes.checkHead(control)));
     }
 
     /** If the key is stopped, also has an executor recheck the stopped row: a failover may have lost its DEAD stamp. */
     private Plan withStopCheck(DecodedRecord control, Plan plan) {
         // A row without a place comes after all rows of its lane.
-        return plan.and(subscription.checkStop(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))));
+        return plan.and(lanes.checkStop(control, control.place().orElse(Place.unpacked(Long.MAX_VALUE))));
     }
 
     /**
@@ -224,8 +222,8 @@ final class CommandFlow {
      * subscription is no longer configured, the event waits until it is.
      */
     private Plan resumeEvent(DecodedRecord control) {
-        ReplyFlow flow = subscriptions.find(control.record().text(HeaderName.SUBSCRIPTION));
-        return flow == null || flow == subscription
+        RedeliveryFlow flow = subscriptions.find(control.record().text(HeaderName.SUBSCRIPTION));
+        return flow == null || flow == lanes
                 ? Plan.NONE
                 : control.place().map(place -> flow.resume(control, place)).orElse(Plan.NONE);
     }
@@ -243,19 +241,17 @@ final class CommandFlow {
                     .and(deadLetters.planTombstone(control));
         }
         LaneChange change = prepareChange(control, LaneEvent.Kind.REPLAYED, place.get(), 0);
-        LaneRow stored = subscription.storedRow(control, place.get());
+        LaneRow stored = lanes.storedRow(control, place.get());
         boolean executorWasFaster = stored != null
                 && stored.state() != RowState.STOPPED
                 && stored.status().revision() == control.revision()
                 && !stored.record().is(RecordKind.REPLAY);
         boolean deletesDeadLetter = change.result() == LaneEventResult.CHANGED || executorWasFaster;
-        return subscription
-                .planLaneUpdate(change)
-                .and(deletesDeadLetter ? deadLetters.planTombstone(control) : Plan.NONE);
+        return lanes.planLaneUpdate(change).and(deletesDeadLetter ? deadLetters.planTombstone(control) : Plan.NONE);
     }
 
     private Plan updateLane(DecodedRecord control, LaneEvent.Kind kind, Place place, long at) {
-        return subscription.planLaneUpdate(prepareChange(control, kind, place, at));
+        return lanes.planLaneUpdate(prepareChange(control, kind, place, at));
     }
 
     private LaneChange prepareChange(DecodedRecord control, LaneEvent.Kind kind, Place place, long at) {
@@ -266,7 +262,7 @@ final class CommandFlow {
         }
         headers.put(HeaderName.SEQ, control.seq().text()).put(HeaderName.PAYLOAD, "omitted");
         LaneEvent event = new LaneEvent(kind, place, control.revision(), at, 0, 0, record.with(headers.build()));
-        return task.lanes.prepare(subscription.laneOf(control), event, task.now());
+        return task.lanes.prepare(lanes.laneOf(control), event, task.now());
     }
 
     /**

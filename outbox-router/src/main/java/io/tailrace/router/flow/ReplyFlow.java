@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles executors' replies and schedules retries for one channel: commands, or the events of one subscription.
- * Executors reply on the retry topic. Lanes dispatch to the redelivery topic, and repeat a dispatch that gets no reply.
+ * Executors reply on the retry topic.
  *
  * <p>The handler's database guarantees order and single execution; the router only keeps the timers. When a failover
  * has lost a stamp, the lane dispatches the row again, and the executor replies with the state in the table.
  */
-final class ReplyFlow extends LaneFlow {
+final class ReplyFlow extends RedeliveryFlow {
 
     /** Operators change commands in their table, so control records come here only for events. */
     private static final RecordDecoder COMMAND_DECODER = RecordDecoder.forRetryTopic(
@@ -65,12 +65,10 @@ final class ReplyFlow extends LaneFlow {
     private static final long LATER_CHECK_MILLIS = Duration.ofDays(1).toMillis();
 
     private final boolean isEventChannel;
-    private final String redeliveryTopic;
 
     ReplyFlow(String channel, TaskView task) {
         super(channel, task);
         this.isEventChannel = !channel.equals(Topics.COMMANDS);
-        this.redeliveryTopic = task.topics.redelivery(channel);
     }
 
     /** Plans a record of the retry topic: an executor's reply, a replay, or an operator's action. */
@@ -204,62 +202,6 @@ final class ReplyFlow extends LaneFlow {
         return task.dueIndex.isRedundant(command, false) ? Plan.NONE : Plan.run(() -> task.dueIndex.add(command));
     }
 
-    /** Dispatches a row of a lane. A row that is given up goes to an executor too, which stamps it dead. */
-    @Override
-    public Optional<LaneEvent> dispatch(LaneKey lane, LaneRow row) {
-        Reason rejectReason = row.status().rejectReason();
-        OutgoingRecord record = task.planOrReject(
-                () -> rejectReason == null
-                        ? redelivery(row)
-                        : RouterRecords.rejection(redelivery(row), rejectReason, OVERFLOW, "lane"),
-                bug -> RouterRecords.rejection(redelivery(row), Reason.TIMER_ERROR, bug, "timer"));
-        dispatch(record).execute(task.output, WorkBudget.NONE);
-        return Optional.empty();
-    }
-
-    private OutgoingRecord redelivery(LaneRow row) {
-        RecordKind kind = row.record().is(RecordKind.REPLAY) ? RecordKind.REPLAY : RecordKind.REDELIVERY;
-        return RouterRecords.redelivery(
-                row.record(), redeliveryTopic, kind, row.place(), row.status().revision());
-    }
-
-    private Plan dispatch(OutgoingRecord record) {
-        return Plan.send(record, () -> task.metrics.recordDispatch(channel));
-    }
-
-    /**
-     * Resumes a paused event. The control record lacks the payload, so an event that is on no lane cannot be
-     * dispatched. Either its reply is still in transit and will be due on arrival, or upkeep dispatches it.
-     */
-    Plan resume(DecodedRecord control, Place place) {
-        return storedRow(control, place) == null
-                ? Plan.run(() ->
-                        task.finished.markResumed(channel, control.source(), control.rowId(), control.revision() - 1))
-                : planLaneUpdate(
-                        laneOf(control),
-                        LaneEvent.of(LaneEvent.Kind.RESCHEDULED, place, control.revision(), control.record()));
-    }
-
-    /**
-     * Called for a row that its table treats as live. If the key is stopped here at or before that row, has an executor
-     * recheck the stopped row.
-     */
-    Plan checkStop(DecodedRecord row, Place place) {
-        LaneRow head = task.lanes.head(laneOf(row));
-        return head != null && head.state() == RowState.STOPPED && head.place().compareTo(place) <= 0
-                ? Plan.send(redelivery(head))
-                : Plan.NONE;
-    }
-
-    /** The table reports an overdue row of this key, so the head may wait for a lost stamp. The next tick dispatches it. */
-    void checkHead(DecodedRecord overdue) {
-        LaneRow head = task.lanes.head(laneOf(overdue));
-        if (head != null && head.state() == RowState.WAITING) {
-            planLaneUpdate(laneOf(overdue), head.event(LaneEvent.Kind.EXPEDITED))
-                    .execute(task.output, WorkBudget.NONE);
-        }
-    }
-
     /** Removes the head if its command now has another place, or none. No reply would refer to the old place again. */
     private void removeStaleHead(DecodedRecord reply) {
         LaneRow head = isEventChannel || reply.kind() == RecordKind.DONE ? null : task.lanes.head(laneOf(reply));
@@ -295,27 +237,12 @@ final class ReplyFlow extends LaneFlow {
         return Plan.send(RouterRecords.redelivery(blocker, redeliveryTopic, RecordKind.REDELIVERY, new Place(0, 0), 0));
     }
 
-    @Nullable
-    LaneRow storedRow(DecodedRecord row, Place place) {
-        return task.lanes.row(laneOf(row), place);
-    }
-
-    boolean isStopped(DecodedRecord row, Place place) {
-        LaneRow stored = storedRow(row, place);
-        return stored != null && stored.state() == RowState.STOPPED;
-    }
-
     /** The dead letter of a row that stops its key is written in the transaction that marks the row as stopped. */
     private boolean hasDeadLetter(DecodedRecord dead, Place place) {
         LaneRow stored = storedRow(dead, place);
         return stored != null
                 && stored.state() == RowState.STOPPED
                 && stored.status().revision() == dead.revision();
-    }
-
-    /** From now on, delayed replies up to this revision are ignored. */
-    void markFinished(DecodedRecord row, int revision) {
-        task.finished.add(channel, row.source(), row.rowId(), revision);
     }
 
     private Plan deadLetter(DecodedRecord dead) {
