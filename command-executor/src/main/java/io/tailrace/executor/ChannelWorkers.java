@@ -2,16 +2,22 @@ package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.Health.State;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.KeyedWorkerPool;
 import io.tailrace.executor.consumer.PeerDiscovery;
+import io.tailrace.executor.consumer.RetryLoop;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.pause.PauseManager;
-import io.tailrace.executor.reply.DeadLetterAckRecorder;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
@@ -26,13 +32,21 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Assembles, runs and stops the connection pool, the workers and the Kafka consumer of one channel. Thread-safe; single use. */
+/**
+ * Assembles, runs and stops the connection pool, the workers and the Kafka consumer of one channel. Each channel has its
+ * own, so commands and subscriptions cannot delay each other. Thread-safe; single use.
+ */
 final class ChannelWorkers implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ChannelWorkers.class);
@@ -40,12 +54,29 @@ final class ChannelWorkers implements AutoCloseable {
     /** The time that an interrupted handler gets to return. */
     private static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(2);
 
+    private static final Duration RECORD_DEAD_LETTERS_INTERVAL = Duration.ofMillis(100);
+
+    /** The topics that feed a channel. */
+    interface RowSource {
+
+        /**
+         * Prepares the topics and calls {@link #consume} and {@link #markReady}. It is called again after a Kafka error.
+         *
+         * @return the wait before the next call; empty if the topics never change
+         */
+        Optional<Duration> refresh(Admin admin);
+    }
+
     private final TailraceConfig config;
     private final String name;
     final ExecutorMetrics metrics;
     private final KeyedWorkerPool queues;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
+    private final RetryLoop refreshLoop;
+    private final CountDownLatch firstRefresh = new CountDownLatch(1);
+    private volatile Health sourceHealth = new Health(State.STARTING, "");
+    private volatile @Nullable RowSource source;
     private volatile @Nullable WorkerContext context;
     private volatile @Nullable ExecutorConsumer startedConsumer;
 
@@ -55,19 +86,24 @@ final class ChannelWorkers implements AutoCloseable {
         this.metrics = new ExecutorMetrics(
                 registry, config.source().name(), name, config.executor().workers());
         this.queues = new KeyedWorkerPool(config.executor().workers());
+        this.refreshLoop = new RetryLoop("tailrace-executor-topics-" + name, this::refresh);
     }
 
     /**
-     * Starts the workers. They get rows after {@link #consume}.
+     * Starts the workers. They get rows after {@link #startSource}.
      *
-     * @throws io.tailrace.contract.StartRefused when the database lacks something that an operator must provide
+     * @throws StartRefused when the database lacks something that an operator must provide
      */
-    void open(Handlers registered, @Nullable PeerDiscovery peers, Clock clock) {
+    void open(RowSource rowSource, Handlers registered, @Nullable PeerDiscovery peers, Clock clock) {
+        source = rowSource;
         ChannelHandlers handlers = new ChannelHandlers(name, registered);
         Channel channel = Channel.of(config, handlers, clock, Math::random);
         HikariDataSource pool = closeOnStop(ExecutorPool.open(config, Channel.transactionLimit(config.executor())));
-        DeadLetterAckRecorder ackRecorder = closeOnStop(new DeadLetterAckRecorder(pool, channel.table()));
-        ReplySender replies = closeOnStop(new ReplySender(config, name, ackRecorder, metrics));
+        ReplySender replies = closeOnStop(new ReplySender(config, name, pool, channel.table(), metrics));
+        // Runs once more at shutdown, after the producer has closed.
+        closeOnStop(replies::recordDeadLetters);
+        closeOnStop(new PeriodicTask(
+                "executor-announcer", Duration.ZERO, RECORD_DEAD_LETTERS_INTERVAL, replies::recordDeadLetters));
         closeOnStop(watchdog);
         closeOnStop(queues);
         DatabaseMonitor database =
@@ -84,14 +120,77 @@ final class ChannelWorkers implements AutoCloseable {
         metrics.registerStuckHandlers(watchdog::stuckCount);
         database.start();
         pauses.start();
-        queues.start(new RowWorker(shared, watchdog));
+        RowWorker worker = new RowWorker(shared, watchdog);
+        queues.start(worker::run, worker::onDropped);
     }
 
-    /** Joins the consumer group. */
-    void consume(ConsumerSpec consumerSpec) {
-        ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(config, consumerSpec, queues, metrics));
-        consumer.start();
-        startedConsumer = consumer;
+    /** Starts reading the source's topics in the background. */
+    void startSource() {
+        refreshLoop.start();
+    }
+
+    /** Waits briefly for the source's first checks. Until this returns, the caller and not the log reports a refusal. */
+    void awaitFirstRefresh(Duration timeout) {
+        try {
+            if (!firstRefresh.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                LOG.info("Kafka has not responded yet; startup continues in the background");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        firstRefresh.countDown();
+    }
+
+    private Duration refresh() {
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            Optional<Duration> wait = Optional.of(Duration.ZERO);
+            while (wait.isPresent() && refreshLoop.sleep(wait.get())) {
+                wait = Objects.requireNonNull(source).refresh(admin);
+            }
+            refreshLoop.stop();
+        } catch (StartRefused refused) {
+            fail(String.valueOf(refused.getMessage()));
+            if (!name.equals(Topics.COMMANDS)) {
+                LOG.error("Subscription {} is stopped until the executor restarts: {}", name, refused.getMessage());
+            } else if (firstRefresh.getCount() == 0) {
+                LOG.error(
+                        "Executor failed to start: source={} {}",
+                        config.source().name(),
+                        refused.getMessage());
+            }
+        } catch (KafkaException unreachable) {
+            LOG.debug("Failed to refresh the topics of {}; will retry", name, unreachable);
+            if (!sourceHealth.isReady()) {
+                String reason = KafkaErrors.describe(unreachable, config.kafka());
+                if (sourceHealth.state() == State.STARTING && name.equals(Topics.COMMANDS)) {
+                    LOG.warn("The executor cannot start yet and keeps retrying. {}", reason);
+                }
+                sourceHealth = new Health(State.WAITING, reason);
+            }
+        } catch (RuntimeException bug) {
+            LOG.error("Unexpected error while preparing the topics of {}; restart the executor", name, bug);
+            fail(bug.toString());
+        }
+        firstRefresh.countDown();
+        return RetryLoop.BACKOFF;
+    }
+
+    private void fail(String detail) {
+        sourceHealth = new Health(State.FAILED, detail);
+        refreshLoop.stop();
+    }
+
+    /** Joins the consumer group. Does nothing if the channel has joined or is closed. */
+    synchronized void consume(ConsumerSpec consumerSpec) {
+        if (startedConsumer == null && !refreshLoop.isStopping()) {
+            ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(config, consumerSpec, queues, metrics));
+            consumer.start();
+            startedConsumer = consumer;
+        }
+    }
+
+    void markReady() {
+        sourceHealth = Health.ready();
     }
 
     /** Null before {@link #consume}. */
@@ -110,21 +209,29 @@ final class ChannelWorkers implements AutoCloseable {
         return resource;
     }
 
-    /** The first problem of the database, the consumer or the handlers. */
+    /** The first problem of the topics, the database, the consumer or the handlers. */
     Health health() {
+        Health health = sourceHealth;
         WorkerContext shared = context;
         ExecutorConsumer consumer = startedConsumer;
-        if (shared == null || consumer == null) {
-            return new Health(Health.State.STARTING, "");
+        if (health.isReady() && shared != null && consumer != null) {
+            health = Stream.of(shared.database().health(), consumer.health(), watchdog.health())
+                    .filter(each -> !each.isReady())
+                    .findFirst()
+                    .orElseGet(shared.log()::health);
         }
-        return Stream.of(shared.database().health(), consumer.health(), watchdog.health())
-                .filter(health -> !health.isReady())
-                .findFirst()
-                .orElseGet(shared.log()::health);
+        return health.isReady() || name.equals(Topics.COMMANDS)
+                ? health
+                : new Health(health.state(), "subscription %s: %s".formatted(name, health.detail()));
     }
 
     @Override
     public void close() {
+        // Under the lock, so that no consumer starts after the workers have closed.
+        synchronized (this) {
+            refreshLoop.stop();
+        }
+        firstRefresh.countDown();
         queues.stop();
         drain();
         WorkerContext shared = context;

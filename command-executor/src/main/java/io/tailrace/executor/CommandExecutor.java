@@ -3,8 +3,6 @@ package io.tailrace.executor;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.GroupOffsetInitializer;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaPropertiesValidator;
 import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
@@ -29,13 +27,11 @@ import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,16 +49,12 @@ public final class CommandExecutor implements Part {
     /** How long {@link #start} waits for the Kafka checks before they continue in the background. */
     private static final Duration KAFKA_CHECK_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
-
     private final TailraceConfig config;
     private final Clock clock;
     private final MeterRegistry registry;
     private final ChannelWorkers workers;
-    private final CountDownLatch stopping = new CountDownLatch(1);
-    private final CountDownLatch kafkaChecked = new CountDownLatch(1);
 
-    private final List<SubscriptionExecutor> subscriptions = new CopyOnWriteArrayList<>();
+    private final List<ChannelWorkers> subscriptions = new CopyOnWriteArrayList<>();
 
     /** Guarded by this, as are the other mutable fields. */
     private Handlers handlers;
@@ -70,10 +62,8 @@ public final class CommandExecutor implements Part {
     /** Subscriptions derive their topics from these routes. */
     private volatile RoutesConfig routes;
 
+    /** Ready while the channels run; they then report their own health. */
     private Health ownHealth = new Health(State.NEW, "");
-
-    /** Whether {@link #start} has yet to return. */
-    private boolean callerWaiting = true;
 
     /**
      * Creates an executor. No connection is opened before {@link #start}.
@@ -103,16 +93,22 @@ public final class CommandExecutor implements Part {
             if (ownHealth.state() != State.NEW) {
                 throw new IllegalStateException("an executor can be started only once; create a new one");
             }
-            ownHealth = new Health(State.STARTING, "");
             try {
                 open();
+                ownHealth = Health.ready();
             } catch (RuntimeException | Error e) {
                 closeChannels();
                 ownHealth = new Health(State.FAILED, String.valueOf(e.getMessage()));
                 throw e;
             }
         }
-        awaitKafkaCheck();
+        // A refusal within this time reaches the caller as an exception.
+        workers.awaitFirstRefresh(KAFKA_CHECK_TIMEOUT);
+        Health current = health();
+        if (current.state() == State.FAILED) {
+            close();
+            throw new StartRefused(current.detail());
+        }
     }
 
     /** Subscriptions start reading the topics of new routes within a few seconds. */
@@ -126,7 +122,8 @@ public final class CommandExecutor implements Part {
         if (ownHealth.state() != State.READY) {
             return ownHealth;
         }
-        return Stream.concat(Stream.of(workers.health()), subscriptions.stream().map(SubscriptionExecutor::health))
+        return Stream.concat(Stream.of(workers), subscriptions.stream())
+                .map(ChannelWorkers::health)
                 .filter(health -> !health.isReady())
                 .findFirst()
                 .orElse(ownHealth);
@@ -134,8 +131,6 @@ public final class CommandExecutor implements Part {
 
     @Override
     public void close() {
-        stopping.countDown();
-        kafkaChecked.countDown();
         synchronized (this) {
             if (ownHealth.state() == State.STOPPED) {
                 return;
@@ -153,10 +148,10 @@ public final class CommandExecutor implements Part {
         KafkaPropertiesValidator.requireValid(config.kafka());
         handlers = WebhookHandler.addTo(handlers, config.executor().webhooks(), clock);
         ExecutorChecks.requireConfigured(config, handlers);
-        PeerDiscovery peers = workers.closeOnStop(new PeerDiscovery(config, handlers, workers.metrics));
-        workers.open(handlers, peers, clock);
+        PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);
+        workers.open(admin -> joinGroup(peers, prepareTopics(admin, peers)), handlers, peers, clock);
         config.subscriptions().forEach(this::openSubscription);
-        Daemons.start("tailrace-executor-starter", () -> prepareTopicsAndJoin(peers));
+        workers.startSource();
     }
 
     private void openSubscription(SubscriptionConfig subscription) {
@@ -166,9 +161,10 @@ public final class CommandExecutor implements Part {
                     subscription.name());
             return;
         }
-        SubscriptionExecutor executor = new SubscriptionExecutor(config, () -> routes, subscription, registry, clock);
-        subscriptions.add(executor);
-        executor.open(handlers);
+        ChannelWorkers channel =
+                new ChannelWorkers(SubscriptionSource.configOf(config, subscription), subscription.name(), registry);
+        subscriptions.add(channel);
+        channel.open(new SubscriptionSource(config, () -> routes, subscription, channel, clock), handlers, null, clock);
     }
 
     /** Closes commands and subscriptions in parallel, so that their Kafka timeouts do not add up. */
@@ -186,31 +182,6 @@ public final class CommandExecutor implements Part {
         }
     }
 
-    private void prepareTopicsAndJoin(PeerDiscovery peers) {
-        while (stopping.getCount() > 0) {
-            try (Admin admin = KafkaClients.admin(config.kafka())) {
-                joinGroup(peers, prepareTopics(admin, peers));
-                return;
-            } catch (StartRefused e) {
-                failStart(String.valueOf(e.getMessage()));
-                return;
-            } catch (KafkaException unreachable) {
-                String reason = KafkaErrors.describe(unreachable, config.kafka());
-                if (health().state() == State.STARTING) {
-                    LOG.warn("The executor cannot start yet and keeps retrying. {}", reason);
-                }
-                setState(State.WAITING, reason);
-                backOff();
-            } catch (RuntimeException bug) {
-                LOG.error("Bug in the executor's start; restart the executor", bug);
-                setState(State.FAILED, bug.toString());
-                return;
-            } finally {
-                kafkaChecked.countDown();
-            }
-        }
-    }
-
     private ConsumerSpec prepareTopics(Admin admin, PeerDiscovery peers) {
         Topics topics = config.topicNames();
         TopicCatalog catalog = new TopicCatalog(topics, config.topics());
@@ -225,9 +196,10 @@ public final class CommandExecutor implements Part {
         return ConsumerSpec.ofCommands(config, generation, peers.clientIdSuffix());
     }
 
-    private synchronized void joinGroup(PeerDiscovery peers, ConsumerSpec consumerSpec) {
+    /** Returns no further refresh, because the topics of commands are fixed. */
+    private synchronized Optional<Duration> joinGroup(PeerDiscovery peers, ConsumerSpec consumerSpec) {
         if (ownHealth.state() == State.STOPPED) {
-            return;
+            return Optional.empty();
         }
         LOG.info(
                 "Handlers registered in this executor: {}; source={}",
@@ -239,50 +211,9 @@ public final class CommandExecutor implements Part {
         }
         workers.closeOnStop(new CheckpointWriter(config));
         workers.consume(consumerSpec);
-        peers.start();
-        subscriptions.forEach(SubscriptionExecutor::startConsuming);
-        ownHealth = new Health(State.READY, "");
-    }
-
-    private synchronized void setState(State state, String detail) {
-        if (ownHealth.state() != State.STOPPED) {
-            ownHealth = new Health(state, detail);
-        }
-    }
-
-    /** Logs the refusal only if {@link #start} has returned and can no longer throw it. */
-    private synchronized void failStart(String refusal) {
-        if (!callerWaiting) {
-            LOG.error("Executor failed to start: source={} {}", config.source().name(), refusal);
-        }
-        setState(State.FAILED, refusal);
-    }
-
-    /** Waits briefly, so that a refusal reaches the caller of {@link #start} as an exception. */
-    private void awaitKafkaCheck() {
-        try {
-            if (!kafkaChecked.await(KAFKA_CHECK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.info("Kafka has not responded yet; startup continues in the background");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        Health current;
-        synchronized (this) {
-            callerWaiting = false;
-            current = health();
-        }
-        if (current.state() == State.FAILED) {
-            close();
-            throw new StartRefused(current.detail());
-        }
-    }
-
-    private void backOff() {
-        try {
-            stopping.await(RETRY_BACKOFF.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        workers.closeOnStop(peers.start());
+        subscriptions.forEach(ChannelWorkers::startSource);
+        workers.markReady();
+        return Optional.empty();
     }
 }

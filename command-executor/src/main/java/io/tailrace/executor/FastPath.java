@@ -13,7 +13,7 @@ import io.tailrace.executor.claim.PauseTable;
 import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Transactions;
-import io.tailrace.executor.metrics.FastPathMetrics;
+import io.tailrace.executor.metrics.HandlerMetrics;
 import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
@@ -61,7 +61,7 @@ public final class FastPath implements AutoCloseable {
     private final PauseTable pauseTable;
     private final SingleRowRunner runner;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
-    private final FastPathMetrics metrics;
+    private final HandlerMetrics metrics;
 
     /** The outcome of dispatching one event. */
     public enum Outcome {
@@ -120,7 +120,7 @@ public final class FastPath implements AutoCloseable {
         }
 
         this.ceSource = config.ceSource();
-        this.metrics = new FastPathMetrics(registry, config.source().name(), subscription);
+        this.metrics = new HandlerMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
         Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
@@ -164,7 +164,7 @@ public final class FastPath implements AutoCloseable {
         List<Dispatched> all = new ArrayList<>();
         for (UUID id : ids) {
             if (Thread.currentThread().isInterrupted()) {
-                metrics.recordOutcome(Outcome.FAILED);
+                metrics.recordFastPath(Outcome.FAILED);
                 all.add(failed(id, "the calling thread was interrupted before the handler started"));
                 continue;
             }
@@ -233,7 +233,7 @@ public final class FastPath implements AutoCloseable {
     private static Dispatched toDispatched(UUID id, SingleRowRunner.RunResult result) {
         return switch (result.claim().verdict()) {
             case RUN ->
-                result.isDone()
+                result.decision() == null
                         ? withOutcome(id, Outcome.HANDLED)
                         : failed(id, result.error().orElse("the connection was lost"));
             case SETTLED -> withOutcome(id, result.claim().requireRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
@@ -255,7 +255,7 @@ public final class FastPath implements AutoCloseable {
     }
 
     private Dispatched report(@Nullable OutboxEntry event, Dispatched dispatched) {
-        metrics.recordOutcome(dispatched.outcome());
+        metrics.recordFastPath(dispatched.outcome());
         if (dispatched.outcome() == Outcome.FAILED) {
             LOG.info(
                     "Event of {} failed on the fast path and is left to the subscription: rowId={} name={} error={}",

@@ -349,11 +349,9 @@ class ExecutorOutageTest {
     @Test
     void detectsExecutorsWithDifferentHandlers(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
-                Admin admin = stack.admin();
-                PeerDiscovery discovery = new PeerDiscovery(
-                        shop.config,
-                        Handlers.of(),
-                        new ExecutorMetrics(new SimpleMeterRegistry(), "shop", "commands", 1))) {
+                Admin admin = stack.admin()) {
+            PeerDiscovery discovery = new PeerDiscovery(
+                    shop.config, Handlers.of(), new ExecutorMetrics(new SimpleMeterRegistry(), "shop", "commands", 1));
             shop.executor(EffectHandlers.succeeding("bill"), EffectHandlers.succeeding("ship"));
             CommandExecutor same = shop.executor(EffectHandlers.succeeding("ship"), EffectHandlers.succeeding("bill"));
             shop.awaitUntil(

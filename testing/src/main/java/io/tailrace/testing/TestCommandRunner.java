@@ -134,7 +134,7 @@ final class TestCommandRunner {
 
     private ClaimRequest claimRequest(Rows.Due row) throws SQLException {
         return new ClaimRequest(
-                row.id(), "testing", row.key(), assignPlace(row), row.turn(), OptionalLong.empty(), false);
+                row.id(), "testing", row.key(), assignPlace(row), row.turn(), OptionalLong.empty(), false, null);
     }
 
     private Place assignPlace(Rows.Due row) throws SQLException {

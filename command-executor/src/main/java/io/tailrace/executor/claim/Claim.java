@@ -1,6 +1,7 @@
 package io.tailrace.executor.claim;
 
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +71,11 @@ public record Claim(
     /** The name of the row, for a verdict that has a row. */
     public String name() {
         return requireRow().name();
+    }
+
+    /** The row's stored place, or else the place of its record. */
+    public Place place() {
+        return Objects.requireNonNullElse(requireRow().progress().place(), request.place());
     }
 
     /** Returns the row, and throws if the verdict has none. */

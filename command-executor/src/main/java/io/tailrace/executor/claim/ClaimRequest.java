@@ -26,18 +26,6 @@ public record ClaimRequest(
         boolean rejected,
         @Nullable EventContent event) {
 
-    /** Creates the request for a command. */
-    public ClaimRequest(
-            UUID id,
-            String source,
-            @Nullable String orderingKey,
-            Place place,
-            int revision,
-            OptionalLong xid,
-            boolean rejected) {
-        this(id, source, orderingKey, place, revision, xid, rejected, null);
-    }
-
     public ClaimRequest withRevision(int newRevision) {
         return new ClaimRequest(id, source, orderingKey, place, newRevision, xid, rejected, event);
     }

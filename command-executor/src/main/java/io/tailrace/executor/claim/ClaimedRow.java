@@ -45,7 +45,11 @@ public record ClaimedRow(
             @Nullable Long firstFailedMillis,
             @Nullable Long failedMillis,
             @Nullable String reason,
-            @Nullable String error) {}
+            @Nullable String error) {
+
+        static final Progress UNSTAMPED =
+                new Progress("PENDING", 0, 0, OptionalInt.empty(), null, null, null, null, null, null);
+    }
 
     public boolean isDead() {
         return progress.status().equals("DEAD");

@@ -25,6 +25,7 @@ public final class CommandTable extends RowTable {
                 names,
                 Topics.COMMANDS,
                 names.internalCommand(),
+                DatabaseRequirements.COMMANDS,
                 "t.id = q.id",
                 names.qualified("complete_command") + "(?,?,?)",
                 limit);
@@ -32,14 +33,9 @@ public final class CommandTable extends RowTable {
     }
 
     @Override
-    public List<String> checkRequirements(Connection connection) throws SQLException {
-        return DatabaseRequirements.COMMANDS.findUnmet(connection, this);
-    }
-
-    @Override
     public Claim claim(Connection connection, ClaimRequest request) throws SQLException {
         Sql.RowMapper<ClaimedRow> content =
-                row -> readCommand(row, readProgress(row, Sql.nullableLong(row, "row_max_attempts")));
+                row -> readContent(row, readProgress(row, Sql.nullableLong(row, "row_max_attempts")));
         return Sql.one(
                 connection,
                 claimSql,
@@ -59,11 +55,6 @@ public final class CommandTable extends RowTable {
         return new Object[] {claim.id(), claim.request().revision(), claim.xid()};
     }
 
-    @Override
-    public boolean allowsAsyncCommit() {
-        return true;
-    }
-
     /** Locks a completed or cancelled row, but not its key. Returns false for any other row. */
     public boolean lockIfFinished(Connection connection, ClaimRequest request) throws SQLException {
         String sql = "SELECT status IN ('COMPLETED', 'CANCELLED') FROM " + table + " WHERE id = ? FOR UPDATE";
@@ -73,9 +64,6 @@ public final class CommandTable extends RowTable {
     @Override
     public List<Stamp> stampBlocked(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
             throws SQLException {
-        if (queued.isEmpty()) {
-            return List.of();
-        }
         Array ids = Sql.array(connection, "uuid", queued, ClaimRequest::id);
         Array revisions = Sql.array(connection, "integer", queued, ClaimRequest::revision);
         Array places =
@@ -136,11 +124,11 @@ public final class CommandTable extends RowTable {
     }
 
     @Override
-    Optional<Stamp> stamp(Connection connection, String state, Claim claim, Object... values) throws SQLException {
+    Optional<Stamp> stampAs(Connection connection, String state, Claim claim, Object... values) throws SQLException {
         return callStamp(connection, "stamp_" + state, List.of(claim.id()), claim, values);
     }
 
-    static ClaimedRow readCommand(ResultSet row, ClaimedRow.Progress progress) throws SQLException {
+    static ClaimedRow readContent(ResultSet row, ClaimedRow.Progress progress) throws SQLException {
         String text = row.getString("row_payload");
         byte[] binary = row.getBytes("row_binary");
         String contentType = row.getString("row_content_type");

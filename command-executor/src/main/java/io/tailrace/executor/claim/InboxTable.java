@@ -28,15 +28,11 @@ public final class InboxTable extends RowTable {
                 names,
                 subscription,
                 "delivery",
+                DatabaseRequirements.INBOX,
                 "t.subscription = q.subscription AND t.event_id = q.id",
                 names.qualified("complete_claimed_delivery") + "(?,?,?,?,?,?,?,?,?)",
                 limit);
         this.claimSql = select("claim_delivery", 10) + "; " + SAVEPOINT;
-    }
-
-    @Override
-    public List<String> checkRequirements(Connection connection) throws SQLException {
-        return DatabaseRequirements.INBOX.findUnmet(connection, this);
     }
 
     @Override
@@ -72,18 +68,9 @@ public final class InboxTable extends RowTable {
         return rowParameters(claim.request(), claim.xid());
     }
 
-    /** Inbox rows must be durable, because callers of {@code Inbox.once} act on them immediately. */
-    @Override
-    public boolean allowsAsyncCommit() {
-        return false;
-    }
-
     @Override
     public List<Stamp> stampBlocked(Connection connection, String orderingKey, long after, List<ClaimRequest> queued)
             throws SQLException {
-        if (queued.isEmpty()) {
-            return List.of();
-        }
         List<EventContent> events =
                 queued.stream().map(ClaimRequest::requireEvent).toList();
         return callBatchStamp(
@@ -113,7 +100,7 @@ public final class InboxTable extends RowTable {
     }
 
     @Override
-    Optional<Stamp> stamp(Connection connection, String state, Claim claim, Object... values) throws SQLException {
+    Optional<Stamp> stampAs(Connection connection, String state, Claim claim, Object... values) throws SQLException {
         Sql.run(connection, select("open_delivery", 8), rowParameters(claim.request()));
         return callStamp(connection, "stamp_delivery_" + state, List.of(channel, claim.id()), claim, values);
     }

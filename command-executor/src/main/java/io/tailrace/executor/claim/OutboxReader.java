@@ -2,8 +2,6 @@ package io.tailrace.executor.claim;
 
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Origin;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -25,15 +23,17 @@ import org.jspecify.annotations.Nullable;
 public final class OutboxReader {
 
     private static final String FIND = """
-            SELECT id, event_name, event_version, ordering_key, %2$s, content_type,
-                tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent,
-                ceil(EXTRACT(epoch FROM occurred_at) * 1000)::bigint
+            SELECT id, event_name AS row_name, event_version, ordering_key AS row_key, %2$s, content_type AS row_content_type,
+                tenant_id AS row_tenant, user_id AS row_user, user_roles AS row_roles, correlation_id AS row_correlation,
+                causation_id AS row_causation, traceparent AS row_traceparent, 0 AS lag_ms,
+                ceil(EXTRACT(epoch FROM occurred_at) * 1000)::bigint AS occurred_ms
             FROM %1$s WHERE id = ANY (?)""";
 
-    private static final String CONTENT = "payload::text AS payload, payload_binary, headers::text AS headers";
+    private static final String CONTENT =
+            "payload::text AS row_payload, payload_binary AS row_binary, headers::text AS row_headers";
 
     private static final String NO_CONTENT =
-            "NULL::text AS payload, NULL::bytea AS payload_binary, NULL::text AS headers";
+            "NULL::text AS row_payload, NULL::bytea AS row_binary, NULL::text AS row_headers";
 
     private final String find;
     private final String list;
@@ -74,36 +74,22 @@ public final class OutboxReader {
     }
 
     private static OutboxEntry readEvent(ResultSet row) throws SQLException {
-        String name = row.getString(2);
-        int storedVersion = row.getInt(3);
+        ClaimedRow stored = CommandTable.readContent(row, ClaimedRow.Progress.UNSTAMPED);
+        int storedVersion = row.getInt("event_version");
         OptionalInt version = row.wasNull() ? OptionalInt.empty() : OptionalInt.of(storedVersion);
-        Optional<RowName> valid = RowName.event(name)
+        Optional<RowName> valid = RowName.event(stored.name())
                 .name()
                 .filter(event -> event.version(version).isPresent());
-        String text = row.getString("payload");
-        byte[] binary = row.getBytes("payload_binary");
-        String contentType = row.getString("content_type");
-        return new OutboxEntry(
-                row.getObject(1, UUID.class),
-                row.getString(4),
-                valid,
-                new EventContent(
-                        name,
-                        valid.map(event -> event.version(version).orElse(1)).orElse(1),
-                        binary != null ? Bytes.of(binary) : text != null ? Bytes.utf8(text) : null,
-                        false,
-                        contentType != null
-                                ? contentType
-                                : binary != null ? "application/octet-stream" : "application/json",
-                        row.getString("headers"),
-                        new Origin(
-                                row.getString(9),
-                                row.getString(10),
-                                row.getString(11),
-                                row.getString(12),
-                                row.getString(13),
-                                row.getString(14)),
-                        new EventContent.RawMetadata(OptionalInt.empty(), OptionalLong.empty(), row.getLong(15)),
-                        false));
+        EventContent content = new EventContent(
+                stored.name(),
+                valid.map(event -> event.version(version).orElse(1)).orElse(1),
+                stored.payload(),
+                false,
+                stored.contentType(),
+                stored.headersJson(),
+                stored.origin(),
+                new EventContent.RawMetadata(OptionalInt.empty(), OptionalLong.empty(), row.getLong("occurred_ms")),
+                false);
+        return new OutboxEntry(row.getObject("id", UUID.class), stored.orderingKey(), valid, content);
     }
 }

@@ -1,8 +1,9 @@
 package io.tailrace.executor.claim;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -73,6 +74,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     final String channel;
     final String table;
     final int limitMillis;
+    private final DatabaseRequirements requirements;
     private final String rowCondition;
     private final String complete;
     private final String completeAndCommit;
@@ -82,18 +84,28 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      * @param completion the call of the function that completes a row
      * @param limit the server ends a claim's transaction after this time
      */
-    RowTable(TableNames names, String channel, String table, String rowCondition, String completion, Duration limit) {
+    RowTable(
+            TableNames names,
+            String channel,
+            String table,
+            DatabaseRequirements requirements,
+            String rowCondition,
+            String completion,
+            Duration limit) {
         this.names = names;
         this.channel = channel;
         this.table = names.qualified(table);
         this.limitMillis = Math.toIntExact(limit.toMillis());
+        this.requirements = requirements;
         this.rowCondition = rowCondition;
         this.complete = "SELECT " + completion;
         this.completeAndCommit = COMPLETE_AND_COMMIT.formatted(completion);
     }
 
     /** Returns the unmet database requirements, each with its fix. */
-    public abstract List<String> checkRequirements(Connection connection) throws SQLException;
+    public List<String> checkRequirements(Connection connection) throws SQLException {
+        return requirements.findUnmet(connection, this);
+    }
 
     /** Tries to lock the row and its key. Also sets the savepoint for {@link #rollbackToSavepoint}. */
     public abstract Claim claim(Connection connection, ClaimRequest request) throws SQLException;
@@ -118,8 +130,13 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
 
     abstract Object[] completionParameters(Claim claim);
 
-    /** Whether a completed row may not be flushed yet. A worker that finds one must commit its row lock before the offset advances. */
-    public abstract boolean allowsAsyncCommit();
+    /**
+     * Whether a completed row may not be flushed yet. A worker that finds one must commit its row lock before the offset
+     * advances. Inbox rows must be durable, because callers of {@code Inbox.once} act on them immediately.
+     */
+    public boolean allowsAsyncCommit() {
+        return channel.equals(Topics.COMMANDS);
+    }
 
     /** Releases the claim's savepoint. If this returns false the claim is lost, and the caller must roll back. */
     public boolean releaseSavepoint(Connection connection) throws SQLException {
@@ -132,55 +149,45 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     }
 
     /**
-     * Stamps the row as waiting.
+     * Stamps the row as waiting, paused or dead, and leaves the transaction open.
      *
-     * @param attemptsUsed attempts that this run used, 0 or 1
-     * @param error for {@code last_error}; null keeps the previous one
-     * @return empty when the claim is lost
+     * @param stopsKey whether later rows of a dead row's key wait for an operator
+     * @return empty when the claim is lost, or the decision stores nothing
      */
-    public Optional<Stamp> stampWaiting(
-            Connection connection, Claim claim, int attemptsUsed, RetryTime retryTime, @Nullable String error)
+    public Optional<Stamp> stamp(Connection connection, Claim claim, RowDecision decision, boolean stopsKey)
             throws SQLException {
-        return stamp(
-                connection,
-                "waiting",
-                claim,
-                attemptsUsed,
-                retryTime.waitMillis(),
-                retryTime.epochMillis(),
-                Sql.text(error));
-    }
-
-    /** Stamps the row as waiting until its paused name is resumed; otherwise like {@link #stampWaiting}. */
-    public Optional<Stamp> stampPaused(Connection connection, Claim claim, String name, @Nullable String error)
-            throws SQLException {
-        return stamp(connection, "held", claim, name, Sql.text(error));
-    }
-
-    /**
-     * Stamps the row as dead; otherwise like {@link #stampWaiting}.
-     *
-     * @param stopsKey later rows of its key wait for an operator
-     */
-    public Optional<Stamp> stampDead(
-            Connection connection,
-            Claim claim,
-            int attemptsUsed,
-            Reason reason,
-            @Nullable String error,
-            boolean stopsKey)
-            throws SQLException {
-        return stamp(connection, "dead", claim, attemptsUsed, reason.text(), Sql.text(error), stopsKey);
+        ErrorDetails details = decision.errorDetails();
+        Object error = Sql.text(details == null ? null : RowDecision.formatLastError(details));
+        if (decision instanceof RowDecision.Wait wait) {
+            RetryTime due = wait.retryTime();
+            return stampAs(
+                    connection, "waiting", claim, wait.attemptsUsed(), due.waitMillis(), due.epochMillis(), error);
+        }
+        if (decision instanceof RowDecision.Pause pause) {
+            return stampAs(connection, "held", claim, pause.name(), error);
+        }
+        if (decision instanceof RowDecision.MarkDead dead) {
+            return stampAs(
+                    connection,
+                    "dead",
+                    claim,
+                    dead.attemptsUsed(),
+                    dead.reason().text(),
+                    error,
+                    stopsKey);
+        }
+        return Optional.empty();
     }
 
     /** Calls this table's function for a state, such as {@code stamp_waiting} or {@code stamp_delivery_waiting}. */
-    abstract Optional<Stamp> stamp(Connection connection, String state, Claim claim, Object... values)
+    abstract Optional<Stamp> stampAs(Connection connection, String state, Claim claim, Object... values)
             throws SQLException;
 
     /**
      * Stamps queued rows as blocked by a waiting row of their key. The transaction must hold the key's lock.
      *
      * @param after packed place of the waiting row; only later rows are stamped
+     * @param queued at least one row
      * @return the stamped rows; the others must be claimed one by one
      */
     public abstract List<Stamp> stampBlocked(

@@ -87,9 +87,11 @@ public final class ScrubTable {
      * Identifies a row to scrub. The id alone is not enough, because a WAL message may reuse the id of an unrelated
      * row.
      *
-     * @param key the ordering key, or the id if the row has none
+     * @param name null matches any name
+     * @param key the ordering key, or the id if the row has none; null matches any key
      */
-    public record RowReference(UUID id, String name, String key) {}
+    public record RowReference(
+            UUID id, @Nullable String name, @Nullable String key) {}
 
     /**
      * Scrubs the row if its id, name and key match, in the current transaction.
@@ -97,27 +99,27 @@ public final class ScrubTable {
      * @return whether the row changed
      */
     public boolean scrub(Connection connection, RowReference row, SecretPaths paths) throws SQLException {
-        return scrub(connection, row.id(), row.name(), row.key(), paths);
-    }
-
-    /** Scrubs a row that the caller has locked, in the current transaction. Returns whether the row changed. */
-    public boolean scrub(Connection connection, UUID id, SecretPaths paths) throws SQLException {
-        return scrub(connection, id, null, null, paths);
-    }
-
-    private boolean scrub(
-            Connection connection, UUID id, @Nullable String name, @Nullable String key, SecretPaths paths)
-            throws SQLException {
-        Optional<Columns> found = read(connection, id, name, key);
+        Optional<Columns> found = read(connection, row);
         Optional<Columns> scrubbed =
                 found.map(columns -> columns.without(paths)).filter(columns -> !columns.equals(found.get()));
         if (scrubbed.isPresent()) {
             Columns columns = scrubbed.get();
             Bytes binary = columns.binary();
-            Sql.run(connection, write, columns.json(), binary == null ? null : binary.array(), columns.headers(), id);
+            Sql.run(
+                    connection,
+                    write,
+                    columns.json(),
+                    binary == null ? null : binary.array(),
+                    columns.headers(),
+                    row.id());
             Sql.run(connection, CHECK_CONSTRAINTS);
         }
         return scrubbed.isPresent();
+    }
+
+    /** Scrubs a row that the caller has locked, in the current transaction. Returns whether the row changed. */
+    public boolean scrub(Connection connection, UUID id, SecretPaths paths) throws SQLException {
+        return scrub(connection, new RowReference(id, null, null), paths);
     }
 
     /** Returns whether the row appears missing or unfinished while transaction {@code xid} is not visible yet. */
@@ -125,15 +127,14 @@ public final class ScrubTable {
         return Sql.isTrue(connection, notYetVisible, id, xid);
     }
 
-    private Optional<Columns> read(Connection connection, UUID id, @Nullable String name, @Nullable String key)
-            throws SQLException {
+    private Optional<Columns> read(Connection connection, RowReference wanted) throws SQLException {
         Sql.RowMapper<Columns> columns = row -> {
             if (row.getBoolean(5)) {
                 Sql.run(connection, setIdentity);
             }
             return new Columns(row.getString(1), bytes(row.getBytes(2)), row.getString(3), row.getString(4));
         };
-        return Sql.first(connection, read, columns, id, Sql.text(name), Sql.text(key));
+        return Sql.first(connection, read, columns, wanted.id(), Sql.text(wanted.name()), Sql.text(wanted.key()));
     }
 
     private static @Nullable Bytes bytes(byte @Nullable [] array) {

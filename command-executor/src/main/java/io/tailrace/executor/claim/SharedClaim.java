@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
@@ -63,9 +62,6 @@ public final class SharedClaim {
     private static final String COMPLETE = """
             UPDATE %1$s c SET status = 'COMPLETED', completed_at = clock_timestamp()
              WHERE c.ctid = ANY (?::tid[]) AND (SELECT pg_current_xact_id()::text::bigint) = ? AND %2$s""";
-
-    private static final ClaimedRow.Progress UNSTAMPED =
-            new ClaimedRow.Progress("PENDING", 0, 0, OptionalInt.empty(), null, null, null, null, null, null);
 
     private final Connection connection;
     private final String table;
@@ -132,6 +128,8 @@ public final class SharedClaim {
 
     private static LockedRow readRow(ResultSet row) throws SQLException {
         return new LockedRow(
-                row.getObject("id", UUID.class), row.getString("version"), CommandTable.readCommand(row, UNSTAMPED));
+                row.getObject("id", UUID.class),
+                row.getString("version"),
+                CommandTable.readContent(row, ClaimedRow.Progress.UNSTAMPED));
     }
 }

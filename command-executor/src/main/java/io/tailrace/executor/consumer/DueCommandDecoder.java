@@ -87,7 +87,8 @@ final class DueCommandDecoder implements DueRecordDecoder {
                         ? DueRecordDecoder.revision(headers)
                         : headers.intValue(HeaderName.TURN).orElse(0),
                 xid.isPresent() && xid.getAsLong() >= 0 && xid.getAsLong() <= MAX_XID ? xid : OptionalLong.empty(),
-                headers.kind().filter(kind -> kind == RecordKind.BURY).isPresent());
+                headers.kind().filter(kind -> kind == RecordKind.BURY).isPresent(),
+                null);
         return new DueRecord(
                 new TopicPartition(record.topic(), record.partition()),
                 record.offset(),

@@ -6,7 +6,6 @@ import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KeyPartitions;
-import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -22,7 +21,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -61,8 +59,6 @@ public final class ExecutorConsumer implements AutoCloseable {
     /** The coordinator counts as unreachable after this time or three missed heartbeats, whichever is longer. */
     private static final Duration MIN_HEARTBEAT_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration RESTART_BACKOFF = Duration.ofSeconds(1);
-
     private static final Duration INITIAL_COMMIT_TIMEOUT = Duration.ofSeconds(10);
 
     /**
@@ -87,8 +83,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     private final ConsumerSpec spec;
 
     private final ConsumerHealth state = new ConsumerHealth();
-    private final CountDownLatch stopping = new CountDownLatch(1);
-    private final Thread thread = Daemons.thread("tailrace-executor-intake", this::run);
+    private final RetryLoop loop = new RetryLoop("tailrace-executor-intake", this::run);
     private final Queue<CommitRequest> initialOffsets = new ConcurrentLinkedQueue<>();
 
     private long nextCommit = System.nanoTime();
@@ -153,7 +148,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     }
 
     public void start() {
-        thread.start();
+        loop.start();
     }
 
     public Health health() {
@@ -166,13 +161,7 @@ public final class ExecutorConsumer implements AutoCloseable {
      */
     @Override
     public void close() {
-        stopping.countDown();
-        try {
-            thread.join(KAFKA_CALL_TIMEOUT.multipliedBy(3).toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        if (thread.isAlive()) {
+        if (!loop.stop(KAFKA_CALL_TIMEOUT.multipliedBy(3))) {
             LOG.warn(
                     "Executor consumer did not leave its group in time; its partitions are reassigned after the session timeout");
         }
@@ -180,43 +169,41 @@ public final class ExecutorConsumer implements AutoCloseable {
     }
 
     @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
-    private void run() {
-        while (!isStopping()) {
+    private Duration run() {
+        try {
+            KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
+            StartOffsets startOffsets = new StartOffsets(config, spec, KAFKA_CALL_TIMEOUT);
+            AssignedPartitions partitions = new AssignedPartitions(
+                    consumer, queues, metrics, startOffsets, () -> lastContactNanos = System.nanoTime());
             try {
-                KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
-                StartOffsets startOffsets = new StartOffsets(config, spec, KAFKA_CALL_TIMEOUT);
-                AssignedPartitions partitions = new AssignedPartitions(
-                        consumer, queues, metrics, startOffsets, () -> lastContactNanos = System.nanoTime());
-                try {
-                    List<String> topics = List.of();
-                    while (!isStopping() && !startOffsets.isOutdated()) {
-                        List<String> currentTopics = spec.topics().get();
-                        if (!currentTopics.equals(topics)) {
-                            consumer.subscribe(currentTopics, partitions);
-                            topics = currentTopics;
-                        }
-                        pollOnce(consumer, partitions, startOffsets);
+                List<String> topics = List.of();
+                while (!loop.isStopping() && !startOffsets.isOutdated()) {
+                    List<String> currentTopics = spec.topics().get();
+                    if (!currentTopics.equals(topics)) {
+                        consumer.subscribe(currentTopics, partitions);
+                        topics = currentTopics;
                     }
-                } finally {
-                    partitions.releaseAll();
-                    // Not try-with-resources: the default close waits 30 seconds for an unreachable broker.
-                    consumer.close(KAFKA_CALL_TIMEOUT);
+                    pollOnce(consumer, partitions, startOffsets);
                 }
-            } catch (InvalidOffsetException | StartRefused gone) {
-                // Offsets or records were lost after startup. The next start reports the loss and its fix.
-                state.setState(State.FAILED, String.valueOf(gone.getMessage()));
-                return;
-            } catch (KafkaException e) {
-                // A new consumer resumes from the committed offsets.
-                state.setState(State.WAITING, KafkaErrors.describe(e, config.kafka(), "Read"));
-                metrics.intakeRestarted();
-                backOff();
-            } catch (RuntimeException bug) {
-                LOG.error("Unexpected error in the executor consumer; restarting it", bug);
-                metrics.intakeRestarted();
-                backOff();
+            } finally {
+                partitions.releaseAll();
+                // Not try-with-resources: the default close waits 30 seconds for an unreachable broker.
+                consumer.close(KAFKA_CALL_TIMEOUT);
             }
+            return Duration.ZERO;
+        } catch (InvalidOffsetException | StartRefused gone) {
+            // Offsets or records were lost after startup. The next start reports the loss and its fix.
+            state.setState(State.FAILED, String.valueOf(gone.getMessage()));
+            loop.stop();
+        } catch (KafkaException e) {
+            // A new consumer resumes from the committed offsets.
+            state.setState(State.WAITING, KafkaErrors.describe(e, config.kafka(), "Read"));
+            metrics.intakeRestarted();
+        } catch (RuntimeException bug) {
+            LOG.error("Unexpected error in the executor consumer; restarting it", bug);
+            metrics.intakeRestarted();
         }
+        return RetryLoop.BACKOFF;
     }
 
     private Map<String, Object> settings() {
@@ -351,17 +338,5 @@ public final class ExecutorConsumer implements AutoCloseable {
         metrics.setQueued(unsettled);
         consumer.pause(toPause);
         consumer.resume(toResume);
-    }
-
-    private boolean isStopping() {
-        return stopping.getCount() == 0;
-    }
-
-    private void backOff() {
-        try {
-            stopping.await(RESTART_BACKOFF.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

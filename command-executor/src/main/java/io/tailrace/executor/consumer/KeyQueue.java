@@ -4,7 +4,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The queued rows of one ordering key in one partition, oldest first.
  *
  * <p>A non-empty queue is either ready, taken by a worker, or delayed on the timer. {@link KeyedWorkerPool} guards it with
- * its lock; the public methods take that lock themselves. A worker may call them until
- * {@link QueueProcessor#run} returns.
+ * its lock; the public methods take that lock themselves. A worker may call them while it has the queue.
  */
 public final class KeyQueue {
 
@@ -61,13 +59,8 @@ public final class KeyQueue {
     }
 
     /** Removes the finished rows and marks the queue as no longer taken. */
-    void release(Set<RowTask> finished) {
-        // Avoids scanning a long queue in the usual case that only the head finished.
-        if (finished.size() == 1 && finished.contains(tasks.getFirst())) {
-            tasks.removeFirst();
-        } else if (!finished.isEmpty()) {
-            tasks.removeIf(finished::contains);
-        }
+    void release() {
+        tasks.removeIf(task -> task.finished);
         current = null;
     }
 
@@ -96,7 +89,7 @@ public final class KeyQueue {
 
     /**
      * Returns the leading eligible tasks of this queue, then of ready queues that no idle worker could take. The worker has
-     * those queues too until it returns, and its outcome may finish their tasks.
+     * those queues too until it returns, and may finish their tasks.
      */
     public List<RowTask> collect(int limit, Predicate<RowTask> eligible) {
         return owner.collect(this, limit, eligible);

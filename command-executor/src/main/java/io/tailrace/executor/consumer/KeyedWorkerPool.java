@@ -2,16 +2,19 @@ package io.tailrace.executor.consumer;
 
 import io.tailrace.contract.Daemons;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,7 +23,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A worker pool that runs the rows of one ordering key in order, and different keys in parallel.
  *
- * <p>There is a queue per partition and key, and one for each unkeyed row. One worker at a time has a queue.
+ * <p>There is a queue per partition and key, and one for each unkeyed row. One worker at a time has a queue. Queues of
+ * partitions whose previous owner crashed run one at a time, so that another crash can be attributed to a single row.
  * Thread-safe: a single lock guards all state and is never held while a row runs.
  */
 public final class KeyedWorkerPool implements AutoCloseable {
@@ -40,11 +44,15 @@ public final class KeyedWorkerPool implements AutoCloseable {
     private static final int UNSHARED_AFTER_CRASH = 2_000;
 
     private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
-    private final ReadyQueues readyQueues = new ReadyQueues();
+    private final Deque<KeyQueue> ready = new ArrayDeque<>();
+    private final Deque<KeyQueue> readySuspects = new ArrayDeque<>();
     private final List<Thread> workers = new ArrayList<>();
     private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-timer", 1);
     private final Duration isolationTimeout;
-    private @Nullable QueueProcessor processor;
+    private @Nullable Function<KeyQueue, Duration> processor;
+    private Consumer<List<RowTask>> onDropped = tasks -> {};
+    private @Nullable KeyQueue runningSuspect;
+    private @Nullable PartitionAssignment lastSuspected;
     private int running;
     private boolean paused;
     private boolean stopped;
@@ -61,8 +69,16 @@ public final class KeyedWorkerPool implements AutoCloseable {
         }
     }
 
-    public void start(QueueProcessor queueProcessor) {
-        this.processor = queueProcessor;
+    /**
+     * Starts the workers. They call the processor concurrently for different queues.
+     *
+     * @param processor processes a queue's head, and optionally rows after it, and returns the delay before the queue runs
+     *     again. An exception indicates a bug; the head is then retried after a delay
+     * @param onDropped cleans up tasks with an attachment on revocation or shutdown, while no worker has them
+     */
+    public void start(Function<KeyQueue, Duration> processor, Consumer<List<RowTask>> onDropped) {
+        this.processor = processor;
+        this.onDropped = onDropped;
         workers.forEach(Thread::start);
     }
 
@@ -84,31 +100,31 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     /** Drops the queued rows of these partitions. Running rows finish, but their offsets are not committed. */
     void revoke(Collection<PartitionAssignment> assignments) {
+        dropQueues(() -> assignments.forEach(PartitionAssignment::revoke));
+    }
+
+    /** Drops the queues that the change deactivates, and cleans up their tasks outside the lock. */
+    private void dropQueues(Runnable deactivate) {
+        Predicate<KeyQueue> isDropped = queue -> !isActive(queue.assignment());
         List<RowTask> dropped;
         synchronized (this) {
-            assignments.forEach(PartitionAssignment::revoke);
-            dropped = dropInactiveQueues();
+            deactivate.run();
+            dropped = queues.values().stream()
+                    .filter(isDropped)
+                    .flatMap(KeyQueue::tasksWithAttachment)
+                    .toList();
+            queues.values().removeIf(isDropped);
+            ready.removeIf(isDropped);
+            readySuspects.removeIf(isDropped);
+            notifyAll();
         }
         notifyDropped(dropped);
     }
 
-    /** Returns the dropped tasks that need a cleanup. */
-    private List<RowTask> dropInactiveQueues() {
-        Predicate<KeyQueue> isDropped = queue -> !isActive(queue.assignment());
-        List<RowTask> dropped = queues.values().stream()
-                .filter(isDropped)
-                .flatMap(KeyQueue::tasksWithAttachment)
-                .toList();
-        queues.values().removeIf(isDropped);
-        readyQueues.removeIf(isDropped);
-        return dropped;
-    }
-
     private void notifyDropped(List<RowTask> tasks) {
-        QueueProcessor current = processor;
-        if (current != null && !tasks.isEmpty()) {
+        if (!tasks.isEmpty()) {
             try {
-                current.onDropped(tasks);
+                onDropped.accept(tasks);
             } catch (RuntimeException e) {
                 LOG.error(
                         "Unexpected error while cleaning up {} dropped tasks; their rows are left unchanged",
@@ -127,9 +143,14 @@ public final class KeyedWorkerPool implements AutoCloseable {
         assignment.unsharedRows = UNSHARED_AFTER_CRASH;
     }
 
+    /** Clears all suspects of a partition, including a running one, so that other partitions do not wait for it. */
     private synchronized void endIsolation(PartitionAssignment assignment) {
         assignment.suspects = 0;
-        readyQueues.endIsolation(assignment);
+        if (runningSuspect != null && runningSuspect.assignment() == assignment) {
+            runningSuspect = null;
+        }
+        readySuspects.stream().filter(each -> each.assignment() == assignment).forEach(ready::add);
+        readySuspects.removeIf(each -> each.assignment() == assignment);
         notify();
     }
 
@@ -153,13 +174,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     /** Drops all queued rows without settling their offsets. Does not wait for running rows. */
     public void stop() {
-        List<RowTask> dropped;
-        synchronized (this) {
-            stopped = true;
-            dropped = dropInactiveQueues();
-            notifyAll();
-        }
-        notifyDropped(dropped);
+        dropQueues(() -> stopped = true);
     }
 
     /** Waits for the workers to exit after {@link #stop}. Returns false if rows are still running at the timeout. */
@@ -190,7 +205,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
         return queues.computeIfAbsent(
                 new KeyQueue.Id(task.assignment(), task.record().queueKey()), id -> {
                     KeyQueue queue = new KeyQueue(id, this);
-                    readyQueues.add(queue);
+                    addReady(queue);
                     return queue;
                 });
     }
@@ -202,12 +217,12 @@ public final class KeyedWorkerPool implements AutoCloseable {
     /** See {@link KeyQueue#collect}. */
     synchronized List<RowTask> collect(KeyQueue own, int limit, Predicate<RowTask> eligible) {
         List<RowTask> tasks = new ArrayList<>(own.leading(limit, eligible));
-        int spare = Math.min(limit, readyQueues.size() - (workers.size() - running));
-        Iterator<KeyQueue> ready = readyQueues.iterator();
+        int spare = Math.min(limit, ready.size() - (workers.size() - running));
+        Iterator<KeyQueue> others = ready.iterator();
         for (int i = 0; i < spare && !tasks.isEmpty() && tasks.size() < limit; i++) {
-            KeyQueue queue = ready.next();
+            KeyQueue queue = others.next();
             if (tasks.addAll(queue.leading(limit - tasks.size(), eligible))) {
-                ready.remove();
+                others.remove();
                 queue.acquire();
                 own.borrowed.add(queue);
             }
@@ -215,46 +230,35 @@ public final class KeyedWorkerPool implements AutoCloseable {
         return tasks;
     }
 
-    private void releaseBorrowed(KeyQueue own, Set<RowTask> finished) {
-        for (KeyQueue queue : own.borrowed) {
-            queue.release(finished);
-            if (isActive(queue.assignment())) {
-                requeue(queue, Duration.ZERO);
-            }
-        }
-        own.borrowed.clear();
-    }
-
     private void runWorker() {
         KeyQueue queue = take();
         while (queue != null) {
-            QueueProcessor.Outcome outcome;
+            Duration wait = ERROR_BACKOFF;
             try {
-                outcome = Objects.requireNonNull(processor).run(queue);
+                wait = Objects.requireNonNull(processor).apply(queue);
             } catch (Throwable e) {
                 LOG.error(
                         "Unexpected error in a worker; retrying the row in {} ms: {}",
                         ERROR_BACKOFF.toMillis(),
                         queue.head().record(),
                         e);
-                outcome = QueueProcessor.Outcome.retryAfter(ERROR_BACKOFF);
             }
-            queue = releaseAndTake(queue, outcome);
+            queue = releaseAndTake(queue, wait);
         }
     }
 
     /** Releases a queue and takes the next under one lock. It is often the same queue, so no other worker needs waking. */
-    private @Nullable KeyQueue releaseAndTake(KeyQueue queue, QueueProcessor.Outcome outcome) {
+    private @Nullable KeyQueue releaseAndTake(KeyQueue queue, Duration wait) {
         RowTask head = queue.head();
-        Set<RowTask> finished = Set.copyOf(outcome.finished());
         synchronized (this) {
-            releaseBorrowed(queue, finished);
-            queue.release(finished);
+            queue.borrowed.forEach(other -> release(other, Duration.ZERO));
+            queue.borrowed.clear();
             if (isActive(queue.assignment())) {
                 onRunFinished(queue, head);
-                requeue(queue, outcome.retryAfter());
+                release(queue, wait);
                 return take();
             }
+            queue.release();
         }
         // Clean up outside the lock, but while still counted as running, so that shutdown does not close the pool
         // meanwhile.
@@ -265,7 +269,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     /** Waits for a ready queue, and wakes another worker if more are ready. Returns null after {@link #stop}. */
     private synchronized @Nullable KeyQueue take() {
-        while (!stopped && (paused || !readyQueues.hasNext())) {
+        while (!stopped && (paused || !hasReady())) {
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -275,41 +279,61 @@ public final class KeyedWorkerPool implements AutoCloseable {
         if (stopped) {
             return null;
         }
-        KeyQueue queue = Objects.requireNonNull(readyQueues.poll());
-        PartitionAssignment assignment = queue.assignment();
-        boolean suspect = readyQueues.isSuspect(queue);
+        boolean suspect = runningSuspect == null && !readySuspects.isEmpty();
+        KeyQueue queue = suspect ? takeSuspect() : ready.removeFirst();
         queue.acquire().suspect = suspect;
-        if (suspect && !assignment.suspectStarted) {
-            assignment.suspectStarted = true;
-            // The timeout starts with the first suspect, which may have waited for those of other partitions.
-            timer.schedule(() -> endIsolation(assignment), isolationTimeout.toMillis(), TimeUnit.MILLISECONDS);
-        }
         running++;
-        if (readyQueues.hasNext()) {
+        if (hasReady()) {
             notify();
         }
         return queue;
     }
 
+    private KeyQueue takeSuspect() {
+        // Alternate between partitions, so that none waits for all suspects of another.
+        KeyQueue queue = readySuspects.stream()
+                .filter(each -> each.assignment() != lastSuspected)
+                .findFirst()
+                .orElse(readySuspects.getFirst());
+        readySuspects.remove(queue);
+        PartitionAssignment assignment = queue.assignment();
+        lastSuspected = assignment;
+        runningSuspect = queue;
+        if (!assignment.suspectStarted) {
+            assignment.suspectStarted = true;
+            // The timeout starts with the first suspect, which may have waited for those of other partitions.
+            timer.schedule(() -> endIsolation(assignment), isolationTimeout.toMillis(), TimeUnit.MILLISECONDS);
+        }
+        return queue;
+    }
+
+    private boolean hasReady() {
+        return !ready.isEmpty() || (runningSuspect == null && !readySuspects.isEmpty());
+    }
+
+    private void addReady(KeyQueue queue) {
+        (queue.assignment().suspects > 0 ? readySuspects : ready).addLast(queue);
+    }
+
     private synchronized void onRunFinished(KeyQueue queue, RowTask head) {
         running--;
-        PartitionAssignment assignment = queue.assignment();
-        // A suspect counts only after it has returned, so that the partition's other rows never run beside it.
-        if (readyQueues.release(queue) && head.ranAsSuspect && assignment.suspects > 0) {
-            assignment.suspects--;
-            if (assignment.suspects == 0) {
-                endIsolation(assignment);
+        if (runningSuspect == queue) {
+            runningSuspect = null;
+            // A suspect counts only after it has returned, so that the partition's other rows never run beside it.
+            if (head.ranAsSuspect && --queue.assignment().suspects == 0) {
+                endIsolation(queue.assignment());
             }
         }
     }
 
-    private void requeue(KeyQueue queue, Duration wait) {
+    private void release(KeyQueue queue, Duration wait) {
+        queue.release();
         if (queue.isEmpty()) {
-            queues.remove(queue.id);
-        } else if (wait.isZero()) {
-            readyQueues.add(queue);
-        } else {
+            queues.remove(queue.id, queue);
+        } else if (!wait.isZero()) {
             timer.schedule(() -> markReady(queue), wait.toNanos(), TimeUnit.NANOSECONDS);
+        } else if (isActive(queue.assignment())) {
+            addReady(queue);
         }
     }
 
@@ -319,7 +343,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     private synchronized void markReady(KeyQueue queue) {
         if (isActive(queue.assignment())) {
-            readyQueues.add(queue);
+            addReady(queue);
             notify();
         }
     }

@@ -2,12 +2,15 @@ package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.KafkaClients;
-import io.tailrace.contract.Daemons;
+import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
-import java.lang.annotation.Target;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
@@ -26,7 +27,6 @@ import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * executor appends a digest of its handlers to its {@code client.id}. The group description then maps each digest to
  * partitions. Executors with a configured {@code client.id} are not discovered. Thread-safe.
  */
-public final class PeerDiscovery implements AutoCloseable {
+public final class PeerDiscovery {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerDiscovery.class);
 
@@ -43,7 +43,6 @@ public final class PeerDiscovery implements AutoCloseable {
 
     private static final Pattern DIGEST_PATTERN = Pattern.compile(DIGEST_PREFIX + "([0-9a-f]{8})$");
 
-    /** Keeps the metric current while no command is forwarded. */
     private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(1);
 
     /** How long a description of the group, or the failure to get one, is used. */
@@ -51,9 +50,18 @@ public final class PeerDiscovery implements AutoCloseable {
 
     private static final int TIMEOUT_MILLIS = 10_000;
 
+    /** For the time in which no partition of the next executor is known, as in a rebalance. */
+    private static final RowDecision AWAIT_PEER = new RowDecision.Wait(
+            0,
+            RetryTime.after(Duration.ofSeconds(1)),
+            ErrorDetails.of(
+                    "HandlerElsewhere",
+                    "cannot forward the command: the executors that may have its handler own no known partition; if this "
+                            + "persists, run fewer executors"),
+            Outcome.UNAVAILABLE);
+
     private final TailraceConfig config;
     private final String ownDigest;
-    private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-handler-sets", 1);
     private volatile int handlerSetCount = 1;
 
     /** Guarded by this, as is its expiry. */
@@ -73,24 +81,15 @@ public final class PeerDiscovery implements AutoCloseable {
         return DIGEST_PREFIX + ownDigest;
     }
 
-    public void start() {
-        long millis = REFRESH_INTERVAL.toMillis();
-        timer.scheduleWithFixedDelay(this::refreshIfExpired, millis, millis, TimeUnit.MILLISECONDS);
+    /** Keeps the metric current while no command is forwarded. The caller closes the task. */
+    public PeriodicTask start() {
+        return new PeriodicTask("executor-handler-sets", REFRESH_INTERVAL, REFRESH_INTERVAL, this::refreshIfExpired);
     }
 
-    /**
-     * The next executor to try.
-     *
-     * @param partition one that it reads; null while none is known, as in a rebalance
-     * @param forwardedBy value of the header {@code tailrace-forwarded-by}
-     */
-    public record Target(@Nullable TopicPartition partition, String forwardedBy) {}
-
     /** Where to forward a record; empty when every running set of handlers has seen it. */
-    public Optional<Target> nextTarget(DueRecord record) {
+    public Optional<RowDecision> forward(DueRecord record) {
         Set<String> tried = new TreeSet<>(Set.of(ownDigest));
         record.headers().text(HeaderName.FORWARDED_BY).ifPresent(text -> tried.addAll(List.of(text.split(",", -1))));
-        String forwardedBy = String.join(",", tried);
         Optional<Map<String, List<TopicPartition>>> sets = refreshIfExpired();
         if (sets.isPresent() && tried.containsAll(sets.get().keySet())) {
             return Optional.empty();
@@ -99,11 +98,11 @@ public final class PeerDiscovery implements AutoCloseable {
                 .filter(set -> !tried.contains(set.getKey()))
                 .flatMap(set -> set.getValue().stream())
                 .toList();
-        return Optional.of(new Target(
-                partitions.isEmpty()
-                        ? null
-                        : partitions.get(Math.floorMod(record.key().hashCode(), partitions.size())),
-                forwardedBy));
+        if (partitions.isEmpty()) {
+            return Optional.of(AWAIT_PEER);
+        }
+        TopicPartition partition = partitions.get(Math.floorMod(record.key().hashCode(), partitions.size()));
+        return Optional.of(new RowDecision.Forward(partition, String.join(",", tried)));
     }
 
     /** Returns the partitions by digest, or empty if Kafka does not respond. */
@@ -138,10 +137,5 @@ public final class PeerDiscovery implements AutoCloseable {
             }
         }
         return sets;
-    }
-
-    @Override
-    public void close() {
-        timer.shutdownNow();
     }
 }

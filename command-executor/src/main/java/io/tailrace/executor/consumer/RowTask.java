@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A due record that is queued or running in this executor, with its local retry state.
  *
- * <p>It stays in its key's queue until reported as finished, and holds back the partition's committed offset until
+ * <p>It stays in its key's queue until {@link #finish}, and holds back the partition's committed offset until
  * {@link #settle}. Used by one worker at a time; {@link #settle} and {@link #resubmit} may be called from any thread.
  */
 public final class RowTask {
@@ -15,10 +15,10 @@ public final class RowTask {
     private final PartitionAssignment assignment;
     private final KeyedWorkerPool queues;
     private @Nullable Object attachment;
-    private int backoffs;
     private boolean alone;
     boolean suspect;
     boolean ranAsSuspect;
+    boolean finished;
 
     RowTask(DueRecord record, PartitionAssignment assignment, KeyedWorkerPool queues) {
         this.record = record;
@@ -30,7 +30,7 @@ public final class RowTask {
         return record;
     }
 
-    /** The state that the {@link QueueProcessor} keeps between runs of this task, created on first use. */
+    /** The state that a worker keeps between runs of this task, created on first use. */
     public <T> T attachment(Class<T> type, Supplier<T> initial) {
         if (attachment == null) {
             attachment = initial.get();
@@ -52,13 +52,9 @@ public final class RowTask {
         alone = true;
     }
 
-    /** Returns the number of consecutive backoffs. */
-    public int backoffs() {
-        return backoffs;
-    }
-
-    public int incrementBackoffs() {
-        return ++backoffs;
+    /** Removes this row from its queue when the worker returns. */
+    public void finish() {
+        finished = true;
     }
 
     /** Allows the committed offset to advance past this record. */

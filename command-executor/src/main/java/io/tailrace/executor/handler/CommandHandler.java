@@ -62,21 +62,13 @@ public interface CommandHandler {
 
     /** Creates a handler for one command name from a function. */
     static <P> CommandHandler of(String name, Class<P> payloadType, PayloadHandler.Body<P> body) {
-        return new PayloadHandler<P>() {
+        record Adapter<T>(Set<String> names, Class<T> payloadType, PayloadHandler.Body<T> body)
+                implements PayloadHandler<T> {
             @Override
-            public Set<String> names() {
-                return Set.of(name);
-            }
-
-            @Override
-            public Class<P> payloadType() {
-                return payloadType;
-            }
-
-            @Override
-            public Result handle(P payload, CommandContext command) throws Exception {
+            public Result handle(T payload, CommandContext command) throws Exception {
                 return body.handle(payload, command);
             }
-        };
+        }
+        return new Adapter<>(Set.of(name), payloadType, body);
     }
 }

@@ -55,26 +55,14 @@ public interface EventHandler {
     /** Creates a handler for one event pattern from a function. */
     static <P> EventHandler of(
             String subscription, String pattern, Class<P> payloadType, EventPayloadHandler.Body<P> body) {
-        return new EventPayloadHandler<P>() {
+        record Adapter<T>(
+                String subscription, Set<String> events, Class<T> payloadType, EventPayloadHandler.Body<T> body)
+                implements EventPayloadHandler<T> {
             @Override
-            public String subscription() {
-                return subscription;
-            }
-
-            @Override
-            public Set<String> events() {
-                return Set.of(pattern);
-            }
-
-            @Override
-            public Class<P> payloadType() {
-                return payloadType;
-            }
-
-            @Override
-            public Result handle(P payload, EventContext event) throws Exception {
+            public Result handle(T payload, EventContext event) throws Exception {
                 return body.handle(payload, event);
             }
-        };
+        }
+        return new Adapter<>(subscription, Set.of(pattern), payloadType, body);
     }
 }

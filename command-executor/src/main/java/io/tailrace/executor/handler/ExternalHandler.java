@@ -41,17 +41,13 @@ public interface ExternalHandler extends CommandHandler {
 
     /** Creates an external handler for one command name from a function. */
     static <P> ExternalHandler of(String name, Class<P> payloadType, Body<P> body) {
-        return new ExternalHandler() {
-            @Override
-            public Set<String> names() {
-                return Set.of(name);
-            }
-
+        record Adapter<T>(Set<String> names, Class<T> payloadType, Body<T> body) implements ExternalHandler {
             @Override
             public Result call(ExternalContext command) throws Exception {
                 return body.call(command.payloadAs(payloadType), command);
             }
-        };
+        }
+        return new Adapter<>(Set.of(name), payloadType, body);
     }
 
     /** The function that {@link ExternalHandler#of} turns into a handler. */

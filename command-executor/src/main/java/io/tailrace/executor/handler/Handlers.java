@@ -14,33 +14,19 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The registry of an application's command and event handlers, interceptors and upcasters. Immutable. */
 public final class Handlers {
 
-    private final Map<String, CommandHandler> byName;
-    private final Map<String, List<Ranged>> byBaseName;
-    private final Upcasters upcasters;
-    private final List<CommandInterceptor> interceptors;
-    private final EventHandlers events;
-    private final @Nullable PayloadCodec codec;
-    private final @Nullable Transactions transactions;
+    /** A private copy, which never changes. */
+    private final Builder content;
 
     private record Ranged(Versions versions, CommandHandler handler) {}
 
     private Handlers(Builder builder) {
-        this.byName = Map.copyOf(builder.byName);
-        this.byBaseName = builder.byBaseName.entrySet().stream()
-                .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, each -> List.copyOf(each.getValue())));
-        this.upcasters = builder.upcasters;
-        this.interceptors = builder.interceptors.stream()
-                .sorted(Comparator.comparingInt(CommandInterceptor::order))
-                .toList();
-        this.events = builder.events;
-        this.codec = builder.codec;
-        this.transactions = builder.transactions;
+        this.content = builder.copy();
     }
 
     public static Handlers none() {
@@ -62,15 +48,7 @@ public final class Handlers {
 
     /** Returns a builder that starts with a copy of this registry. */
     public Builder toBuilder() {
-        Builder builder = new Builder();
-        builder.byName.putAll(byName);
-        byBaseName.forEach((base, versioned) -> builder.byBaseName.put(base, new ArrayList<>(versioned)));
-        builder.upcasters = upcasters;
-        builder.interceptors.addAll(interceptors);
-        builder.events = events;
-        builder.codec = codec;
-        builder.transactions = transactions;
-        return builder;
+        return content.copy();
     }
 
     public static Builder builder() {
@@ -79,13 +57,13 @@ public final class Handlers {
 
     /** Finds the handler for a command name, which may have a version suffix. */
     public Optional<CommandHandler> find(String commandName) {
-        CommandHandler exact = byName.get(commandName);
-        if (exact != null || byBaseName.isEmpty()) {
+        CommandHandler exact = content.byName.get(commandName);
+        if (exact != null || content.byBaseName.isEmpty()) {
             return Optional.ofNullable(exact);
         }
         return RowName.command(commandName)
                 .name()
-                .flatMap(name -> byBaseName.getOrDefault(name.unversioned(), List.of()).stream()
+                .flatMap(name -> content.byBaseName.getOrDefault(name.unversioned(), List.of()).stream()
                         .filter(each -> each.versions().contains(versionOf(name)))
                         .map(Ranged::handler)
                         .findFirst());
@@ -93,20 +71,20 @@ public final class Handlers {
 
     /** Returns the event handlers with their interceptors and upcasters. */
     public EventHandlers events() {
-        return events;
+        return content.events;
     }
 
     /** Returns all handled command names. Names with a version range are listed without a suffix. */
     public Set<String> names() {
-        Set<String> all = new TreeSet<>(byName.keySet());
-        all.addAll(byBaseName.keySet());
+        Set<String> all = new TreeSet<>(content.byName.keySet());
+        all.addAll(content.byBaseName.keySet());
         return all;
     }
 
     /** Returns a short hash of the handled command names and versions. */
     public String digest() {
-        Set<String> all = new TreeSet<>(byName.keySet());
-        byBaseName.forEach((base, ranges) -> ranges.forEach(each -> all.add(base + " " + each.versions())));
+        Set<String> all = new TreeSet<>(content.byName.keySet());
+        content.byBaseName.forEach((base, ranges) -> ranges.forEach(each -> all.add(base + " " + each.versions())));
         return UUID.nameUUIDFromBytes(String.join(",", all).getBytes(StandardCharsets.UTF_8))
                 .toString()
                 .substring(0, 8);
@@ -114,20 +92,20 @@ public final class Handlers {
 
     /** Returns the command interceptors, outermost first. */
     public List<CommandInterceptor> interceptors() {
-        return interceptors;
+        return content.interceptors;
     }
 
     /** Returns the upcasters for commands. */
     public Upcasters upcasters() {
-        return upcasters;
+        return content.upcasters;
     }
 
     public Optional<PayloadCodec> payloadCodec() {
-        return Optional.ofNullable(codec);
+        return Optional.ofNullable(content.codec);
     }
 
     public Optional<Transactions> transactions() {
-        return Optional.ofNullable(transactions);
+        return Optional.ofNullable(content.transactions);
     }
 
     private static int versionOf(RowName name) {
@@ -140,12 +118,24 @@ public final class Handlers {
         private final Map<String, CommandHandler> byName = new HashMap<>();
         private final Map<String, List<Ranged>> byBaseName = new HashMap<>();
         private Upcasters upcasters = Upcasters.NONE;
-        private final List<CommandInterceptor> interceptors = new ArrayList<>();
+        private List<CommandInterceptor> interceptors = List.of();
         private EventHandlers events = EventHandlers.NONE;
         private @Nullable PayloadCodec codec;
         private @Nullable Transactions transactions;
 
         private Builder() {}
+
+        private Builder copy() {
+            Builder copy = new Builder();
+            copy.byName.putAll(byName);
+            byBaseName.forEach((base, versioned) -> copy.byBaseName.put(base, new ArrayList<>(versioned)));
+            copy.upcasters = upcasters;
+            copy.interceptors = interceptors;
+            copy.events = events;
+            copy.codec = codec;
+            copy.transactions = transactions;
+            return copy;
+        }
 
         /** Runs the handlers of commands and events in the transactions of this manager instead of plain JDBC ones. */
         public Builder transactions(Transactions manager) {
@@ -193,7 +183,9 @@ public final class Handlers {
 
         /** Adds a command interceptor at the position given by {@link CommandInterceptor#order}. */
         public Builder add(CommandInterceptor interceptor) {
-            interceptors.add(interceptor);
+            interceptors = Stream.concat(interceptors.stream(), Stream.of(interceptor))
+                    .sorted(Comparator.comparingInt(CommandInterceptor::order))
+                    .toList();
             return this;
         }
 

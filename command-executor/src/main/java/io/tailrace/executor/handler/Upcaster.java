@@ -40,26 +40,12 @@ public interface Upcaster {
     }
 
     private static Upcaster of(String name, boolean isForEvents, int from, UnaryOperator<JsonNode> change) {
-        return new Upcaster() {
-            @Override
-            public String name() {
-                return name;
-            }
-
-            @Override
-            public boolean isForEvents() {
-                return isForEvents;
-            }
-
-            @Override
-            public int from() {
-                return from;
-            }
-
+        record Adapter(String name, boolean isForEvents, int from, UnaryOperator<JsonNode> change) implements Upcaster {
             @Override
             public JsonNode upcast(JsonNode payload) {
                 return change.apply(payload);
             }
-        };
+        }
+        return new Adapter(name, isForEvents, from, change);
     }
 }

@@ -3,13 +3,10 @@ package io.tailrace.executor.metrics;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.record.RecordKind;
-import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,23 +18,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers and updates the executor's Micrometer meters. Each has the tags {@code source} and {@code subscription},
- * because a process may run several executors. Thread-safe.
- *
- * <p>To bound cardinality, the {@code name} tag is {@value #NO_HANDLER} for all names without a handler. {@link NameTagLimiter}
- * also limits the names that match an event pattern.
+ * Registers and updates the Micrometer meters of one channel's workers. To bound cardinality, the {@code name} tag is
+ * {@value #NO_HANDLER} for all names without a handler. Thread-safe.
  */
-public final class ExecutorMetrics {
-
-    /** The prefix of all meter names. */
-    public static final String PREFIX = "tailrace.executor.";
+public final class ExecutorMetrics extends HandlerMetrics {
 
     /** The {@code name} tag of rows without a handler. */
     public static final String NO_HANDLER = "(no handler)";
 
-    private final MeterRegistry registry;
-    private final Tags commonTags;
-    private final NameTagLimiter names = new NameTagLimiter();
     private final AtomicInteger queued = new AtomicInteger();
     private final AtomicInteger assigned = new AtomicInteger();
     private final AtomicInteger sourceDown = new AtomicInteger();
@@ -46,10 +34,9 @@ public final class ExecutorMetrics {
     /** A {@link System#nanoTime} value; null if all rows read are finished. */
     private volatile @Nullable Long oldestUnfinishedNanos;
 
-    /** Caches the meters that every row updates, to avoid registry lookups. */
-    private final ConcurrentMap<String, Timer> durations = new ConcurrentHashMap<>();
-
+    /** Caches the counters that every row updates, to avoid registry lookups. */
     private final ConcurrentMap<Processed, Counter> processed = new ConcurrentHashMap<>();
+
     private final Set<String> unavailableNames = ConcurrentHashMap.newKeySet();
 
     private record Processed(String name, Outcome outcome) {}
@@ -92,8 +79,7 @@ public final class ExecutorMetrics {
 
     /** @param subscription a subscription's name, or {@code commands} */
     public ExecutorMetrics(MeterRegistry registry, String source, String subscription, int workers) {
-        this.registry = registry;
-        this.commonTags = Tags.of("source", source, "subscription", subscription);
+        super(registry, source, subscription);
         this.dueLag = Timer.builder(PREFIX + "due.lag")
                 .tags(commonTags)
                 .publishPercentileHistogram()
@@ -101,30 +87,30 @@ public final class ExecutorMetrics {
         registry.gauge(PREFIX + "queued", commonTags, queued);
         registry.gauge(PREFIX + "partitions", commonTags, assigned);
         registry.gauge(PREFIX + "source.down", commonTags, sourceDown);
-        gauge("workers", "Worker threads", () -> workers);
+        gauge("workers", "Worker threads", () -> workers, null);
         age("oldest.overdue.age", "Time since the oldest unfinished row was read", this::oldestAge);
         // These counters are exported from the start.
         List.of("handler.missing", "unreadable", "client.restarts").forEach(name -> count(name, 0));
     }
 
     public void registerBusyWorkers(Supplier<Number> busy) {
-        gauge("running", "Busy workers", busy);
+        gauge("running", "Busy workers", busy, null);
     }
 
     public void registerStuckHandlers(Supplier<Number> runs) {
-        gauge("stuck.handlers", "Handlers still running 10 s after their timeout; each occupies a worker", runs);
+        gauge("stuck.handlers", "Handlers still running 10 s after their timeout; each occupies a worker", runs, null);
     }
 
     public void registerHandlerSets(Supplier<Number> sets) {
-        gauge("handler.sets", "Distinct handler sets among the executors of the source", sets);
+        gauge("handler.sets", "Distinct handler sets among the executors of the source", sets, null);
     }
 
     public void registerPausedNames(String kind, Supplier<Number> names) {
-        gauge("paused.names", "Paused names", names, "kind", kind);
+        gauge("paused.names", "Paused names", names, null, "kind", kind);
     }
 
     public void registerUnavailableAge(String name, DoubleSupplier oldestSeconds) {
-        String label = names.label(name);
+        String label = label(name);
         if (unavailableNames.add(label)) {
             age("unavailable.age", "Longest current wait for an unavailable dependency", oldestSeconds, "name", label);
         }
@@ -180,18 +166,14 @@ public final class ExecutorMetrics {
         dueLag.record(lagMillis, TimeUnit.MILLISECONDS);
     }
 
-    public void recordDuration(String name, Duration duration) {
-        durations.computeIfAbsent(names.label(name), this::durationTimer).record(duration);
-    }
-
     public void recordOutcome(String name, Outcome outcome) {
         processed
-                .computeIfAbsent(new Processed(names.label(name), outcome), this::processedCounter)
+                .computeIfAbsent(new Processed(label(name), outcome), this::processedCounter)
                 .increment();
     }
 
     public void recordAttempts(String name, int used) {
-        count("attempts", used, "name", names.label(name));
+        count("attempts", used, "name", label(name));
     }
 
     public void recordMissingHandler() {
@@ -217,43 +199,22 @@ public final class ExecutorMetrics {
         count("replies.outdated", 1);
     }
 
-    private Timer durationTimer(String name) {
-        return Timer.builder(PREFIX + "duration")
-                .tags(commonTags.and("name", name))
-                .register(registry);
-    }
-
     private Counter processedCounter(Processed key) {
-        Tags tags = commonTags.and("name", key.name(), "outcome", tagValue(key.outcome()));
-        return Counter.builder(PREFIX + "processed").tags(tags).register(registry);
-    }
-
-    private void count(String name, int amount, String... tags) {
-        for (String each : MetricNames.withAlias(PREFIX + name)) {
-            Counter.builder(each).tags(commonTags.and(tags)).register(registry).increment(amount);
-        }
-    }
-
-    private void gauge(String name, String description, Supplier<Number> value, String... tags) {
-        for (String each : MetricNames.withAlias(PREFIX + name)) {
-            Gauge.builder(each, value)
-                    .description(description)
-                    .tags(commonTags.and(tags))
-                    .register(registry);
-        }
+        return registry.counter(
+                PREFIX + "processed", commonTags.and("name", key.name(), "outcome", tagValue(key.outcome())));
     }
 
     private void age(String name, String description, DoubleSupplier seconds, String... tags) {
+        gauge(name, description + "; 0 if there is none", seconds::getAsDouble, "seconds", tags);
+    }
+
+    private void gauge(String name, String description, Supplier<Number> value, @Nullable String unit, String... tags) {
         for (String each : MetricNames.withAlias(PREFIX + name)) {
-            Gauge.builder(each, seconds::getAsDouble)
-                    .description(description + "; 0 if there is none")
-                    .baseUnit("seconds")
+            Gauge.builder(each, value)
+                    .description(description)
+                    .baseUnit(unit)
                     .tags(commonTags.and(tags))
                     .register(registry);
         }
-    }
-
-    static String tagValue(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

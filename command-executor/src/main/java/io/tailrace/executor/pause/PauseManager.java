@@ -9,6 +9,8 @@ import io.tailrace.contract.record.PauseKind;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.PauseTable;
 import io.tailrace.executor.claim.PauseTable.PauseEntry;
+import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -120,22 +122,14 @@ public final class PauseManager implements AutoCloseable {
         timer.scheduleWithFixedDelay(this::poll, 0, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Whether a claimed row may run. */
-    public enum Verdict {
-        RUN,
-        /** The row runs, and a success resumes its name. */
-        PROBE,
-        /** The row waits until its name is resumed. */
-        PAUSED,
-        /** The row waits for an executor that has its handler. */
-        MISSING,
-        /** The row has no handler and must not wait. */
-        UNHANDLED
-    }
-
-    public Verdict check(Connection connection, Claim claim, boolean hasHandler) throws SQLException {
+    /**
+     * Decides whether a claimed row runs, runs as a probe, or waits until its name is resumed.
+     *
+     * @return empty if the row's handler is missing or switched off
+     */
+    public Optional<RowDecision> decide(Connection connection, Claim claim, Optional<CommandHandler> handler)
+            throws SQLException {
         String name = claim.name();
-        boolean runnable = hasHandler && !config.switchedOff().containsKey(name);
         Map<String, PauseEntry> names = cache;
         if (names == null) {
             // A row may arrive before the first poll.
@@ -143,12 +137,13 @@ public final class PauseManager implements AutoCloseable {
         }
         PauseEntry pause =
                 table.isPaused(names, name) ? table.find(connection, name).orElse(null) : null;
-        if (pause == null || pause.kind() == PauseKind.MISSING) {
-            return runnable ? Verdict.RUN : mayWait(name) ? Verdict.MISSING : Verdict.UNHANDLED;
+        boolean paused = pause != null && pause.kind() != PauseKind.MISSING;
+        boolean probe =
+                pause != null && pause.kind() == PauseKind.BROKEN && claim.id().equals(pause.probe());
+        if (handler.isPresent() && !config.switchedOff().containsKey(name) && (probe || !paused)) {
+            return Optional.of(new RowDecision.RunHandler(handler.get(), probe));
         }
-        return pause.kind() == PauseKind.BROKEN && runnable && claim.id().equals(pause.probe())
-                ? Verdict.PROBE
-                : Verdict.PAUSED;
+        return paused ? Optional.of(new RowDecision.Pause(name, null)) : Optional.empty();
     }
 
     /** Pauses a name that has no handler, in the transaction of a claim. */
@@ -198,31 +193,26 @@ public final class PauseManager implements AutoCloseable {
                 && !config.switchedOff().containsKey(name);
     }
 
-    public void onSuccess(Claim claim, boolean probe) {
-        recordPossibleProbe(claim, probe, true);
+    /** A handler succeeded, or failed for another reason than an unavailable dependency. */
+    public void onResult(Claim claim, boolean probe, boolean success) {
+        recordPossibleProbe(claim, probe, success);
         CircuitBreaker breaker = breakers.get(claim.name());
-        if (breaker != null) {
+        if (success && breaker != null) {
             breaker.reset();
         }
         if (probe) {
-            enqueue(connection -> closeBreaker(connection, claim.name()));
+            enqueue(connection -> applyProbe(connection, claim.name(), success));
         }
     }
 
-    private void closeBreaker(Connection connection, String name) throws SQLException {
-        if (table.resume(connection, name, PauseKind.BROKEN)) {
+    private void applyProbe(Connection connection, String name, boolean success) throws SQLException {
+        if (!success) {
+            table.postponeProbe(connection, name, FAILED_PROBE_DELAY);
+        } else if (table.resume(connection, name, PauseKind.BROKEN)) {
             LOG.info(
                     "{} with this name are resumed after a successful trial run of their handler: name={}",
                     logSubject,
                     SafeText.of(name));
-        }
-    }
-
-    /** A handler failed for another reason than an unavailable dependency. */
-    public void onFailure(Claim claim, boolean probe) {
-        recordPossibleProbe(claim, probe, false);
-        if (probe) {
-            enqueue(connection -> table.postponeProbe(connection, claim.name(), FAILED_PROBE_DELAY));
         }
     }
 
@@ -252,7 +242,8 @@ public final class PauseManager implements AutoCloseable {
         return handled.test(name) && !config.switchedOff().containsKey(name);
     }
 
-    private boolean mayWait(String name) {
+    /** Whether a row without a handler waits for a deployment that has one. */
+    public boolean mayWait(String name) {
         return config.onMissingHandler() == ExecutorConfig.MissingHandler.WAIT
                 || config.switchedOff().containsKey(name);
     }
@@ -342,13 +333,8 @@ public final class PauseManager implements AutoCloseable {
         synchronized (recentRuns) {
             run = recentRuns.remove(probe);
         }
-        if (run == null || !run.name().equals(name) || System.nanoTime() - run.atNanos() > RECENT_RUN_TTL.toNanos()) {
-            return;
-        }
-        if (run.success()) {
-            closeBreaker(connection, name);
-        } else {
-            table.postponeProbe(connection, name, FAILED_PROBE_DELAY);
+        if (run != null && run.name().equals(name) && System.nanoTime() - run.atNanos() <= RECENT_RUN_TTL.toNanos()) {
+            applyProbe(connection, name, run.success());
         }
     }
 

@@ -189,24 +189,13 @@ public record ExecutorReply(
                 hasStack ? error : "");
     }
 
-    /** Formats a failure for the {@code last_error} column. */
-    public static String formatLastError(ErrorDetails errorDetails) {
-        String head = errorDetails.message().isEmpty()
-                ? errorDetails.errorClass()
-                : errorDetails.errorClass() + ": " + errorDetails.message();
-        String text = errorDetails.stack().startsWith(errorDetails.errorClass())
-                ? errorDetails.stack()
-                : errorDetails.stack().isEmpty() ? head : head + "\n" + errorDetails.stack();
-        return ErrorDetails.truncate(text, ErrorDetails.MAX_STACK_BYTES);
-    }
-
     private static Stamp storedStamp(DueRecord due, Claim claim) {
         ClaimedRow.Progress progress = claim.requireRow().progress();
         return new Stamp(
                 due.row().id(),
                 progress.revision(),
                 progress.attempts(),
-                progress.place() != null ? progress.place() : due.row().place(),
+                claim.place(),
                 claim.waitMillis(),
                 progress.notBeforeMillis(),
                 progress.firstFailedMillis(),

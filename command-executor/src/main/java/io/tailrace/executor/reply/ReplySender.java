@@ -10,11 +10,19 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -45,20 +53,28 @@ public final class ReplySender implements AutoCloseable {
     /** The delivery timeout is the session timeout divided by this. A reply that times out is rebuilt from its row. */
     private static final int DELIVERY_TIMEOUT_DIVISOR = 2;
 
+    /** Further acknowledgements of dead letters are dropped, for example during a database outage. */
+    private static final int MAX_UNRECORDED = 10_000;
+
+    private record DeadRow(UUID id, int revision) {}
+
+    private final Set<DeadRow> unrecorded = ConcurrentHashMap.newKeySet();
     private final LoginRetryingProducer producer;
     private final String topic;
     private final int partitions;
-    private final DeadLetterAckRecorder ackRecorder;
+    private final DataSource pool;
+    private final RowTable table;
     private final ExecutorMetrics metrics;
     private final long maxAgeNanos;
     private boolean failing;
 
-    /** Connects in the background. The caller closes the recorder. */
+    /** Connects in the background. */
     public ReplySender(
-            TailraceConfig config, String channel, DeadLetterAckRecorder ackRecorder, ExecutorMetrics metrics) {
+            TailraceConfig config, String channel, DataSource pool, RowTable table, ExecutorMetrics metrics) {
         Duration sessionTimeout = ExecutorConsumer.sessionTimeout(config);
         this.maxAgeNanos = sessionTimeout.toNanos() / MAX_AGE_DIVISOR;
-        this.ackRecorder = ackRecorder;
+        this.pool = pool;
+        this.table = table;
         this.topic = config.topicNames().retry(channel);
         this.partitions = config.topics().partitions();
         this.metrics = metrics;
@@ -97,11 +113,35 @@ public final class ReplySender implements AutoCloseable {
         } else if (reply.kind() == RecordKind.DEAD) {
             int revision = reply.headers().intValue(HeaderName.TURN).orElseThrow();
             produce(task, reply, () -> {
-                ackRecorder.onAcknowledged(task.record().row().id(), revision);
+                if (unrecorded.size() < MAX_UNRECORDED) {
+                    unrecorded.add(new DeadRow(task.record().row().id(), revision));
+                }
                 task.settle();
             });
         } else {
             send(task, reply);
+        }
+    }
+
+    /**
+     * Sets {@code announced_at} on the dead rows whose reply Kafka has acknowledged. After a crash before the reply, the
+     * partition's next owner finds the row dead and replies again. If only this update is lost, upkeep has the dead
+     * letter published again under the same key.
+     */
+    public void recordDeadLetters() {
+        List<DeadRow> batch = List.copyOf(unrecorded);
+        if (batch.isEmpty()) {
+            return;
+        }
+        try (Connection connection = pool.getConnection()) {
+            table.markDeadLettersPublished(
+                    connection,
+                    batch.stream().map(DeadRow::id).toList(),
+                    batch.stream().map(DeadRow::revision).toList());
+            connection.commit();
+            batch.forEach(unrecorded::remove);
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("Could not mark {} dead letters as published; retrying", batch.size(), e);
         }
     }
 

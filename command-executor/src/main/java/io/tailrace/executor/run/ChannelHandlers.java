@@ -52,7 +52,8 @@ public record ChannelHandlers(String channel, Handlers handlers) {
     Optional<CommandHandler> findHandler(Claim claim) {
         return isCommands()
                 ? handlers.find(claim.name())
-                : find(claim.request().requireEvent()).map(handler -> new EventAdapter(claim.name(), handler));
+                : find(claim.request().requireEvent())
+                        .map(handler -> new EventAdapter(Set.of(claim.name()), handler.versions(), handler));
     }
 
     /** Returns the interceptors, outermost first. */
@@ -111,17 +112,8 @@ public record ChannelHandlers(String channel, Handlers handlers) {
     }
 
     /** An event handler as a command handler. The context of an event implements both context types. */
-    record EventAdapter(String name, EventHandler handler) implements CommandHandler {
-
-        @Override
-        public Set<String> names() {
-            return Set.of(name);
-        }
-
-        @Override
-        public Optional<Versions> versions() {
-            return handler.versions();
-        }
+    record EventAdapter(Set<String> names, Optional<Versions> versions, EventHandler handler)
+            implements CommandHandler {
 
         @Override
         public Set<String> roles() {

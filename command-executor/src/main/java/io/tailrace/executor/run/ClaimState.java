@@ -1,6 +1,7 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.RowTask;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,9 @@ final class ClaimState {
     /** Consecutive serialization failures, deadlocks and outages. */
     int conflicts;
 
+    /** Consecutive backoffs, for any reason. */
+    int backoffs;
+
     /** The result of a run that could not be stamped in its own transaction. */
     @Nullable
     RowDecision unstamped;
@@ -19,7 +23,7 @@ final class ClaimState {
     @Nullable
     ExternalRun external;
 
-    /** The last provisional failure. The row keeps its revision after a refund; see {@link CrashSuspects}. */
+    /** The last provisional failure. The row keeps its revision after a refund; see {@link RowClaimer}. */
     @Nullable
     Stamp failure;
 

@@ -2,7 +2,7 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.CommandTable;
-import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -39,11 +39,8 @@ final class ExternalRun {
 
     private static final int RENEWALS_PER_LEASE = 3;
 
-    private static final int CHECKS_PER_LEASE = 12;
-
     final Claim claim;
-    final ExternalHandler handler;
-    final boolean probe;
+    final RowDecision.RunHandler decision;
 
     /** False while the commit of the lease is in doubt. Used only by the worker. */
     boolean started;
@@ -60,29 +57,21 @@ final class ExternalRun {
     private boolean abandoned;
     private HandlerWatchdog.@Nullable WatchedRun run;
 
-    ExternalRun(DataSource pool, Channel channel, Claim claim, ExternalHandler handler, boolean probe) {
-        this.pool = pool;
+    /** Leases the row: writes the token in the claim's transaction. */
+    ExternalRun(Connection connection, WorkerContext context, Claim claim, RowDecision.RunHandler decision)
+            throws SQLException {
+        this.pool = context.pool();
         // Only commands have external handlers.
-        this.table = (CommandTable) channel.table();
-        this.duration = channel.config().externalLease();
+        this.table = (CommandTable) context.channel().table();
+        this.duration = context.channel().config().externalLease();
         this.claim = claim;
-        this.handler = handler;
-        this.probe = probe;
-    }
-
-    /** Writes the token in the claim's transaction. */
-    void acquireLease(Connection connection) throws SQLException {
+        this.decision = decision;
         table.acquireLease(connection, claim, token, duration);
     }
 
     /** Turns the lease into a claim of this transaction. Empty when the lease is lost. */
     Optional<Claim> convertToClaim(Connection connection) throws SQLException {
         return table.convertToClaim(connection, claim, token);
-    }
-
-    /** The interval at which to call {@link #renewWhenDue}. */
-    Duration checkInterval() {
-        return duration.dividedBy(CHECKS_PER_LEASE);
     }
 
     /** Registers the run to abort when the lease is lost, and returns it. */

@@ -10,6 +10,7 @@ import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.handler.CommandRejected;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;

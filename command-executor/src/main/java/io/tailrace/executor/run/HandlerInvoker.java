@@ -61,9 +61,9 @@ public final class HandlerInvoker {
     }
 
     /** Runs a handler without a connection and renews its lease. Interceptors are left out, since they may need the transaction. */
-    HandlerOutcome callExternal(ExternalRun run, Duration timeout) {
-        Invocation call = new Invocation(run.handler, HandlerContext.of(run.claim, null, run.handler, channel), null);
-        Future<?> renewal = watchdog.scheduleRenewal(run.checkInterval(), run::renewWhenDue);
+    HandlerOutcome callExternal(CommandHandler handler, ExternalRun run, Duration timeout) {
+        Invocation call = new Invocation(handler, HandlerContext.of(run.claim, null, handler, channel), null);
+        Future<?> renewal = watchdog.scheduleRenewal(channel.config().externalLease(), run::renewWhenDue);
         try {
             HandlerOutcome outcome = call.run(() -> run.attach(watchdog.watch(null, timeout, run.claim)));
             // A returned result counts even if the run was interrupted, because the external effect has happened.

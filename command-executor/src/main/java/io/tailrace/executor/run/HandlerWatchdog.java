@@ -31,6 +31,8 @@ public final class HandlerWatchdog implements AutoCloseable {
     /** A handler that is still running this long after its timeout counts as stuck. */
     private static final Duration STUCK_THRESHOLD = Duration.ofSeconds(10);
 
+    private static final int CHECKS_PER_LEASE = 12;
+
     private final Set<WatchedRun> activeRuns = ConcurrentHashMap.newKeySet();
 
     /** Two threads, because a cancel may have to wait for the server. */
@@ -68,9 +70,9 @@ public final class HandlerWatchdog implements AutoCloseable {
     }
 
     /** Repeats a lease renewal until it is cancelled or throws. */
-    Future<?> scheduleRenewal(Duration interval, Runnable renewal) {
-        return renewals.scheduleWithFixedDelay(
-                renewal, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+    Future<?> scheduleRenewal(Duration lease, Runnable renewal) {
+        long millis = lease.dividedBy(CHECKS_PER_LEASE).toMillis();
+        return renewals.scheduleWithFixedDelay(renewal, millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /** Returns the number of handlers that ignore their timeout. Each occupies a worker. */

@@ -3,14 +3,16 @@ package io.tailrace.executor.run;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.KeyQueue;
-import io.tailrace.executor.consumer.QueueProcessor;
 import io.tailrace.executor.consumer.RowTask;
-import io.tailrace.executor.run.RowResult.Commit;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,16 +30,21 @@ final class KeyBatch {
     /** Limits how long other keys wait for the worker. */
     private static final long MAX_NANOS = Duration.ofMillis(20).toNanos();
 
+    static final Duration MAX_BUSY_BACKOFF = Duration.ofMillis(250);
+
     private final KeyQueue queue;
+    private final ExecutorMetrics metrics;
     private final List<RowTask> rows = new ArrayList<>();
-    private final List<RowResult> results = new ArrayList<>();
+    private final Map<RowTask, Runnable> unreported = new LinkedHashMap<>();
     private final long startNanos = System.nanoTime();
     private int current;
-    private int replied;
+    private int firstUnreported;
+    private Duration delay = Duration.ZERO;
     private @Nullable RowTask unflushed;
 
-    KeyBatch(KeyQueue queue) {
+    KeyBatch(KeyQueue queue, ExecutorMetrics metrics) {
         this.queue = queue;
+        this.metrics = metrics;
         rows.add(queue.head());
         if (!queue.head().isSuspect()) {
             // A row that was claimed before starts a batch of its own.
@@ -65,17 +72,43 @@ final class KeyBatch {
         return current + 1 < rows.size() && System.nanoTime() - startNanos < MAX_NANOS && queue.canContinue();
     }
 
-    /** Records the result of the current row. */
-    void add(RowResult result) {
-        results.add(result);
-        if (result.commit() != Commit.OTHER) {
-            unflushed = result.commit() == Commit.ASYNC ? current() : null;
-        }
+    /** Records a row whose transaction has ended. Its report sends the reply, or advances the offset. */
+    void finish(RowTask task, Runnable report) {
+        unreported.put(task, report);
+    }
+
+    /** Records the commit of the current row's completion or lease. A synchronous one also flushes the earlier commits. */
+    void onCommit(boolean async) {
+        unflushed = async ? current() : null;
+    }
+
+    /** Has the current row claimed again, after a wait that doubles each time. */
+    void backOff(BackoffReason reason) {
+        long factor = 1L << Math.min(ClaimState.of(current()).backoffs++, 30);
+        long millis = switch (reason) {
+            case CONFLICT -> Math.min(5 * factor, 50);
+            case BUSY, FENCED -> Math.min(5 * factor, MAX_BUSY_BACKOFF.toMillis());
+            // A commit becomes visible within milliseconds, unless it waits for a standby.
+            case UNSEEN, EARLY -> Math.min(5 * factor, 1_000);
+            // A row may break its connection on every run. It is then retried indefinitely and uses no attempt.
+            case LOST, OUTAGE -> Math.min(20 * factor, 5_000);
+        };
+        backOff(reason, millis);
+    }
+
+    void backOff(BackoffReason reason, long millis) {
+        metrics.recordBackoff(reason);
+        delay = Duration.ofMillis(millis);
+    }
+
+    /** The wait before the key's next claim; zero unless a row has backed off. */
+    Duration delay() {
+        return delay;
     }
 
     /** Moves to the next row. Returns false when the batch ends. */
     boolean advance() {
-        if (last().commit() != Commit.ASYNC || !queue.canContinue()) {
+        if (unflushed != current() || !queue.canContinue()) {
             return false;
         }
         current++;
@@ -96,25 +129,15 @@ final class KeyBatch {
 
     /** Forgets the results that may not be durable. Their rows are claimed again. */
     void discardUnreported() {
-        results.subList(replied, results.size()).clear();
-        if (replied == 0) {
-            current = 0;
-        }
+        unreported.clear();
+        current = firstUnreported;
     }
 
-    void sendReplies() {
-        while (replied < results.size()) {
-            results.get(replied++).sendReplies().run();
-        }
-    }
-
-    RowResult last() {
-        return results.get(results.size() - 1);
-    }
-
-    QueueProcessor.Outcome outcome() {
-        List<RowTask> finished = new ArrayList<>();
-        results.forEach(result -> finished.addAll(result.outcome().finished()));
-        return new QueueProcessor.Outcome(finished, last().outcome().retryAfter());
+    /** Call this once the commits are durable. */
+    void report() {
+        unreported.values().forEach(Runnable::run);
+        unreported.keySet().forEach(RowTask::finish);
+        unreported.clear();
+        firstUnreported = current;
     }
 }

@@ -5,6 +5,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.metrics.ExecutorMetrics;

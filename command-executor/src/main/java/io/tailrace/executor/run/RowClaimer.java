@@ -1,10 +1,14 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.contract.SafeText;
-import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.CommandHandler;
@@ -13,6 +17,7 @@ import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -22,45 +27,46 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Claims a due row and decides whether its handler runs. Thread-safe. */
+/**
+ * Claims a due row and decides whether its handler runs. Thread-safe.
+ *
+ * <p>A row whose handler crashes the process uses an attempt, so that it cannot cause an endless crash loop. The first
+ * rows of a partition whose owner died are suspects; that first crash is not counted. A suspect gets a committed
+ * provisional failure before it runs, and the run's transaction removes that failure. If this process dies too, the
+ * failure stays and the next owner reports it. Suspects of one channel run one at a time, so that a crash costs only one
+ * of them an attempt.
+ */
 final class RowClaimer {
 
     private static final Logger LOG = LoggerFactory.getLogger(RowClaimer.class);
+
+    private static final String WORKER_DIED_ERROR = RowDecision.formatLastError(FailurePolicy.WORKER_DIED);
 
     private static final RowDecision REPORT = new RowDecision.Report();
 
     private static final RowDecision ENTER_LANE =
             new RowDecision.Wait(0, RetryTime.after(Duration.ZERO), null, Outcome.SNOOZED);
 
-    private static final RowDecision AWAIT_PEER = new RowDecision.Wait(
-            0,
-            RetryTime.after(Duration.ofSeconds(1)),
-            ErrorDetails.of(
-                    "HandlerElsewhere",
-                    "cannot forward the command: the executors that may have its handler own no known partition; if this "
-                            + "persists, run fewer executors"),
-            Outcome.UNAVAILABLE);
-
     private static final int MAX_LOGGED_ROWS = 1_000;
 
     private final WorkerContext context;
     private final Channel channel;
-    private final CrashSuspects suspects;
+    private final RowTable table;
 
     /** Rows whose locking sessions have been logged. */
     private final Set<UUID> loggedRows = ConcurrentHashMap.newKeySet();
 
-    RowClaimer(WorkerContext context, CrashSuspects suspects) {
+    RowClaimer(WorkerContext context) {
         this.context = context;
         this.channel = context.channel();
-        this.suspects = suspects;
+        this.table = channel.table();
     }
 
     /** A claim in an open transaction, and the next action for its row. */
     record Claimed(Claim claim, RowDecision decision) {}
 
     Claimed claim(Connection connection, RowTask task) throws SQLException {
-        Claim claim = suspects.claim(connection, task);
+        Claim claim = lock(connection, task);
         logDelay(connection, task, claim.verdict());
         RowDecision withoutRun = switch (claim.verdict()) {
             case BUSY, UNSEEN, EARLY, GONE, SETTLED, REPEAT, DEAD, BEHIND -> REPORT;
@@ -84,12 +90,32 @@ final class RowClaimer {
         // For an external handler the lease counts the attempt after a crash.
         if (decision instanceof RowDecision.RunHandler run
                 && !(run.handler() instanceof ExternalHandler)
-                && suspects.needsProvisionalFailure(task)) {
-            suspects.commitProvisionalFailure(
-                    connection, task, claim, channel.policy(claim, task).provisionalFailure());
+                && task.isSuspect()
+                && ClaimState.of(task).beforeFailure == null) {
+            commitProvisionalFailure(connection, task, claim);
             return claim(connection, task);
         }
         return new Claimed(claim, decision);
+    }
+
+    /** Locks a row. Its provisional failure, if any, is removed in the same transaction. */
+    private Claim lock(Connection connection, RowTask task) throws SQLException {
+        ClaimRequest request = task.record().row();
+        ClaimState state = ClaimState.of(task);
+        if (state.failure != null) {
+            request = request.withRevision(state.failure.revision());
+            if (state.beforeFailure != null) {
+                table.refundAttempt(connection, state.failure, state.beforeFailure);
+            }
+        }
+        Claim claim = table.claim(connection, request);
+        if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.requireRow())) {
+            return claim;
+        }
+        // The row must be stamped dead at its own revision. If it is blocked, that happens on its next dispatch.
+        Claim current = table.claim(
+                connection, request.withRevision(claim.requireRow().progress().revision()));
+        return current.verdict() == Claim.Verdict.RUN ? current : claim;
     }
 
     /** The decision that the router or an earlier run has already made, if any. */
@@ -101,40 +127,28 @@ final class RowClaimer {
         if (unstamped != null) {
             return unstamped;
         }
-        return suspects.crashedInLastAttempt(claim.requireRow()) ? FailurePolicy.CRASHED_IN_LAST_ATTEMPT : null;
+        return crashedInLastAttempt(claim.requireRow()) ? FailurePolicy.CRASHED_IN_LAST_ATTEMPT : null;
     }
 
     private RowDecision findHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
         Optional<CommandHandler> handler = channel.handlers().findHandler(claim);
         PeerDiscovery peers = context.peers();
-        Optional<PeerDiscovery.Target> peer =
-                handler.isPresent() || peers == null ? Optional.empty() : peers.nextTarget(task.record());
-        if (peer.isPresent()) {
-            return forward(task, claim, peer.get());
+        Optional<RowDecision> forward =
+                handler.isPresent() || peers == null ? Optional.empty() : peers.forward(task.record());
+        if (forward.isPresent()) {
+            // The command first gets a place and passes through its lane. That blocks its key, and the router
+            // dispatches
+            // it again if no executor replies. The claim fences a duplicate.
+            boolean onLane =
+                    task.record().isFromLane() && claim.requireRow().progress().place() != null;
+            return onLane ? forward.get() : ENTER_LANE;
         }
-        return switch (context.pauses().check(connection, claim, handler.isPresent())) {
-            case RUN -> new RowDecision.RunHandler(handler.orElseThrow(), false);
-            case PROBE -> new RowDecision.RunHandler(handler.orElseThrow(), true);
-            case PAUSED -> new RowDecision.Pause(claim.name(), null);
-            case MISSING -> withoutHandler(connection, task, claim, true);
-            case UNHANDLED -> withoutHandler(connection, task, claim, false);
-        };
+        Optional<RowDecision> decision = context.pauses().decide(connection, claim, handler);
+        return decision.isPresent() ? decision.get() : withoutHandler(connection, task, claim);
     }
 
-    /**
-     * The command first gets a place and passes through its lane. That blocks its key, and the router dispatches it
-     * again if no executor replies. The claim fences a duplicate.
-     */
-    private static RowDecision forward(RowTask task, Claim claim, PeerDiscovery.Target peer) {
-        if (!task.record().isFromLane() || claim.requireRow().progress().place() == null) {
-            return ENTER_LANE;
-        }
-        return peer.partition() == null ? AWAIT_PEER : new RowDecision.Forward(peer.partition(), peer.forwardedBy());
-    }
-
-    /** @param wait whether the row waits for a deployment that has its handler */
-    private RowDecision withoutHandler(Connection connection, RowTask task, Claim claim, boolean wait)
-            throws SQLException {
+    private RowDecision withoutHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
+        boolean wait = context.pauses().mayWait(claim.name());
         context.metrics().recordMissingHandler();
         if (claim.request().event() != null && !wait) {
             return channel.policy(claim, task).eventHandlerMissing();
@@ -148,17 +162,78 @@ final class RowClaimer {
         return decision;
     }
 
+    private boolean crashedInLastAttempt(ClaimedRow row) {
+        ClaimedRow.Progress progress = row.progress();
+        if (row.isDead() || !WORKER_DIED_ERROR.equals(progress.error())) {
+            return false;
+        }
+        RetryPolicy policy = channel.config().policyOf(row.name());
+        return progress.attempts() >= progress.maxAttempts().orElse(policy.maxAttempts());
+    }
+
+    /** Ends the claim's transaction. No reply is sent for the failure while this process lives. */
+    private void commitProvisionalFailure(Connection connection, RowTask task, Claim claim) throws SQLException {
+        RowDecision failure = channel.policy(claim, task).provisionalFailure();
+        Stamp stamp = table.stamp(connection, claim, failure, false).orElseThrow(RowStamper::claimLost);
+        // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
+        ClaimState state = ClaimState.of(task);
+        state.failure = stamp;
+        state.beforeFailure = claim.requireRow().progress();
+        connection.commit();
+        task.markSuspectRun();
+    }
+
+    /** For a run that was aborted without a fault of the row. Without a connection, the next claim or {@link #refundAll} removes the failure. */
+    void refundIfConnected(Connection connection, RowTask task) {
+        try {
+            refund(connection, task);
+        } catch (SQLException e) {
+            LOG.debug("The provisional failure stays until the next claim: {}", task.record(), e);
+        }
+    }
+
+    /** For rows that this executor does not claim again. Their next owner finds a higher revision and has them dispatched again. */
+    void refundAll(List<RowTask> tasks) {
+        List<RowTask> marked = tasks.stream()
+                .filter(task -> ClaimState.of(task).beforeFailure != null)
+                .toList();
+        if (marked.isEmpty()) {
+            return;
+        }
+        try (Connection connection = context.pool().getConnection()) {
+            for (RowTask task : marked) {
+                refund(connection, task);
+            }
+        } catch (SQLException error) {
+            LOG.warn(
+                    "A failure that was recorded in advance, in case the handler crashed the process,"
+                            + " could not be removed; these rows may have one retry fewer: rows={}",
+                    marked.size(),
+                    error);
+        }
+    }
+
+    private void refund(Connection connection, RowTask task) throws SQLException {
+        ClaimState state = ClaimState.of(task);
+        if (state.failure != null && state.beforeFailure != null) {
+            table.refundAttempt(connection, state.failure, state.beforeFailure);
+            connection.commit();
+            state.beforeFailure = null;
+        }
+    }
+
     /** Logs when a row stays locked or invisible, and when a locked row is free again. */
     private void logDelay(Connection connection, RowTask task, Claim.Verdict verdict) throws SQLException {
         ClaimRequest row = task.record().row();
+        int backoffs = ClaimState.of(task).backoffs;
         if (verdict == Claim.Verdict.BUSY) {
-            logLockHolders(connection, row, task.backoffs());
+            logLockHolders(connection, row, backoffs);
         } else if (!loggedRows.isEmpty() && loggedRows.remove(row.id())) {
             LOG.info(
                     "Another database session has released its lock on a row; the row's handler can run now: rowId={}",
                     row.id());
         }
-        if (verdict == Claim.Verdict.UNSEEN && task.backoffs() == 10) {
+        if (verdict == Claim.Verdict.UNSEEN && backoffs == 10) {
             LOG.info(
                     "A row arrived through Kafka before its commit is visible"
                             + " in PostgreSQL; its handler runs once it is: {}",
@@ -169,14 +244,14 @@ final class RowClaimer {
     private void logLockHolders(Connection connection, ClaimRequest row, int backoffs) throws SQLException {
         // A worker locks a row or its key for at most the handler timeout, so the query waits that long.
         Duration handlerTimeout = channel.config().handlerTimeout();
-        long backoffsPerLockCheck = handlerTimeout.dividedBy(RowResult.MAX_BUSY_BACKOFF) + 10;
+        long backoffsPerLockCheck = handlerTimeout.dividedBy(KeyBatch.MAX_BUSY_BACKOFF) + 10;
         if (backoffs == 0
                 || backoffs % backoffsPerLockCheck != 0
                 || loggedRows.size() >= MAX_LOGGED_ROWS
                 || loggedRows.contains(row.id())) {
             return;
         }
-        String sessions = channel.table().describeLockHolders(connection, row, handlerTimeout);
+        String sessions = table.describeLockHolders(connection, row, handlerTimeout);
         if (sessions.isEmpty()) {
             // An external handler has leased the row, or short transactions lock it in succession.
             return;

@@ -7,17 +7,15 @@ import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.ManagedConnection;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.DueRecord;
 import io.tailrace.executor.consumer.RowTask;
-import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.reply.ExecutorReply;
-import io.tailrace.executor.reply.ReplySender;
-import io.tailrace.executor.run.RowResult.Commit;
-import io.tailrace.executor.scrub.RowScrubber;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -26,9 +24,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,143 +40,117 @@ final class RowStamper {
     /** A row that is due sooner waits in its queue instead of returning to the router. */
     private static final Duration MAX_LOCAL_WAIT = Duration.ofSeconds(1);
 
+    private final WorkerContext context;
     private final RowTable table;
-    private final ReplySender replies;
     private final ExecutorConfig config;
-    private final RowScrubber scrubber;
-    private final ExecutorMetrics metrics;
     private final OutcomeLog log;
 
     RowStamper(WorkerContext context) {
+        this.context = context;
         this.table = context.channel().table();
-        this.replies = context.replies();
         this.config = context.channel().config();
-        this.metrics = context.metrics();
-        this.scrubber = context.scrubber();
         this.log = context.log();
     }
 
-    /** Commits the completion with the handler's writes. Empty if the claim is lost; the caller must then roll back. */
-    Optional<RowResult> complete(Connection connection, RowTask task, Claim claim, boolean async) throws SQLException {
-        // A transaction manager must see the commit, so COMMIT cannot be sent with the stamp.
-        boolean committed =
-                scrubber.needsScrub(claim.request(), claim.name()) || ManagedConnection.isManaged(connection)
-                        ? table.releaseSavepoint(connection) && completeAndScrub(connection, claim)
-                        : table.completeAndCommit(connection, claim, async);
-        if (!committed) {
-            return Optional.empty();
+    /** Commits the completion with the handler's writes. False if the claim is lost; the caller must then roll back. */
+    boolean complete(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler run)
+            throws SQLException {
+        boolean external = run.handler() instanceof ExternalHandler;
+        boolean async = table.allowsAsyncCommit() && !external && !run.probe() && batch.hasNext();
+        boolean committed;
+        if (external) {
+            committed = completeAndScrub(connection, claim);
+        } else if (context.scrubber().needsScrub(claim.request(), claim.name())
+                || ManagedConnection.isManaged(connection)) {
+            // A transaction manager must see the commit, so COMMIT cannot be sent with the stamp.
+            committed = table.releaseSavepoint(connection) && completeAndScrub(connection, claim);
+        } else {
+            committed = table.completeAndCommit(connection, claim, async);
         }
-        log.completed(claim);
-        return Optional.of(done(task, claim).with(async ? Commit.ASYNC : Commit.FLUSHED));
-    }
-
-    RowResult completeExternal(Connection connection, RowTask task, Claim claim) throws SQLException {
-        if (!completeAndScrub(connection, claim)) {
-            throw claimLost();
+        if (committed) {
+            batch.onCommit(async);
+            log.completed(claim);
+            context.pauses().onResult(claim, run.probe(), true);
+            done(batch, claim);
         }
-        log.completed(claim);
-        return done(task, claim);
+        return committed;
     }
 
     private boolean completeAndScrub(Connection connection, Claim claim) throws SQLException {
         if (!table.complete(connection, claim)) {
             return false;
         }
-        scrubber.scrub(connection, claim);
+        context.scrubber().scrub(connection, claim);
         connection.commit();
         return true;
     }
 
     /** Carries out any decision except {@link RowDecision.RunHandler} and {@link RowDecision.ClaimAgain}. */
-    RowResult stamp(Connection connection, KeyBatch batch, Claim claim, RowDecision decision) throws SQLException {
-        RowTask task = batch.current();
+    void stamp(Connection connection, KeyBatch batch, Claim claim, RowDecision decision) throws SQLException {
+        DueRecord record = batch.current().record();
         if (decision instanceof RowDecision.Report) {
-            return report(connection, batch, claim);
+            report(connection, batch, claim);
+            return;
         }
         if (decision instanceof RowDecision.Forward to) {
             connection.rollback();
-            return reply(task, ExecutorReply.forwarded(task.record(), to.partition(), to.forwardedBy()));
+            reply(batch, ExecutorReply.forwarded(record, to.partition(), to.forwardedBy()));
+            return;
         }
         ClaimedRow row = claim.requireRow();
         boolean stopsKey = row.orderingKey() != null && config.haltsKey(row.name());
-        Stamp stamp = write(connection, table, claim, decision, stopsKey).orElseThrow(RowStamper::claimLost);
-        RowResult result;
-        if (decision instanceof RowDecision.MarkDead markDead) {
-            ExecutorReply reply =
-                    ExecutorReply.dead(task.record(), row, stamp, markDead.reason(), markDead.errorDetails());
-            result = commit(connection, Map.of(task, stopsKey ? reply.withStopsKey() : reply), Map.of());
+        Stamp stamp = table.stamp(connection, claim, decision, stopsKey).orElseThrow(RowStamper::claimLost);
+        if (decision instanceof RowDecision.MarkDead dead) {
+            ExecutorReply reply = ExecutorReply.dead(record, row, stamp, dead.reason(), dead.errorDetails());
+            commit(connection, batch, stopsKey ? reply.withStopsKey() : reply, Map.of());
         } else {
-            ExecutorReply reply = ExecutorReply.waiting(task.record(), row, stamp, decision.errorDetails());
-            result = commitWaiting(connection, batch, claim, stamp.place(), reply);
+            ExecutorReply reply = ExecutorReply.waiting(record, row, stamp, decision.errorDetails());
+            commitWaiting(connection, batch, claim, stamp.place(), reply);
         }
         log.stamped(row, stamp, decision, stopsKey);
-        return result;
-    }
-
-    /** Stamps the row as waiting, paused or dead, and leaves the transaction open. Empty if nothing was stamped. */
-    static Optional<Stamp> write(
-            Connection connection, RowTable table, Claim claim, RowDecision decision, boolean stopsKey)
-            throws SQLException {
-        if (decision instanceof RowDecision.Wait wait) {
-            return table.stampWaiting(connection, claim, wait.attemptsUsed(), wait.retryTime(), wait.lastError());
-        }
-        if (decision instanceof RowDecision.Pause pause) {
-            return table.stampPaused(connection, claim, pause.name(), pause.lastError());
-        }
-        if (decision instanceof RowDecision.MarkDead dead) {
-            return table.stampDead(connection, claim, dead.attemptsUsed(), dead.reason(), dead.lastError(), stopsKey);
-        }
-        return Optional.empty();
     }
 
     /** The queued rows of a waiting row's key are stamped as blocked in the same transaction. */
-    private RowResult commitWaiting(
-            Connection connection, KeyBatch batch, Claim claim, Place place, ExecutorReply reply) throws SQLException {
-        Map<RowTask, ExecutorReply> blocked =
-                stampBlocked(connection, claim, place.packed(), blockable(batch), claim.id());
-        return commit(connection, Map.of(batch.current(), reply), blocked);
+    private void commitWaiting(Connection connection, KeyBatch batch, Claim claim, Place place, ExecutorReply reply)
+            throws SQLException {
+        commit(connection, batch, reply, stampBlocked(connection, claim, place.packed(), blockable(batch), claim.id()));
     }
 
-    private RowResult report(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
-        RowTask task = batch.current();
-        return switch (claim.verdict()) {
-            case BUSY -> backOff(connection, task, BackoffReason.BUSY);
-            case UNSEEN -> backOff(connection, task, BackoffReason.UNSEEN);
-            case EARLY -> notDue(connection, task, claim);
+    private void report(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+        switch (claim.verdict()) {
+            case BUSY, UNSEEN -> {
+                connection.rollback();
+                batch.backOff(claim.verdict() == Claim.Verdict.BUSY ? BackoffReason.BUSY : BackoffReason.UNSEEN);
+            }
+            case EARLY -> notDue(connection, batch, claim);
             case GONE -> {
                 connection.rollback();
-                log.rowGone(task, claim);
-                yield reply(task, ExecutorReply.rowGone(task.record(), claim));
+                log.rowGone(batch.current(), claim);
+                reply(batch, ExecutorReply.rowGone(batch.current().record(), claim));
             }
-            case SETTLED -> alreadyDone(connection, task, claim);
+            case SETTLED -> alreadyDone(connection, batch, claim);
             case REPEAT, DEAD -> repeatReply(connection, batch, claim);
             case BEHIND -> blocked(connection, batch, claim);
             case RUN, EXPIRED ->
                 throw new IllegalArgumentException(claim.verdict()
                         + " is a row state for which no outcome was chosen; this is a bug in the executor");
-        };
-    }
-
-    private RowResult backOff(Connection connection, RowTask task, BackoffReason reason) throws SQLException {
-        connection.rollback();
-        return RowResult.backOff(task, reason, metrics);
-    }
-
-    private RowResult notDue(Connection connection, RowTask task, Claim claim) throws SQLException {
-        long asOfNanos = System.nanoTime();
-        connection.rollback();
-        if (claim.waitMillis() < MAX_LOCAL_WAIT.toMillis()) {
-            metrics.recordBackoff(BackoffReason.EARLY);
-            return RowResult.retryAfter(Duration.ofMillis(Math.max(1, claim.waitMillis())));
         }
-        log.count(claim.name(), Outcome.EARLY);
-        ExecutorReply reply = ExecutorReply.early(task.record(), claim.requireRow(), claim.waitMillis());
-        return RowResult.finished(task, () -> replies.send(task, reply, asOfNanos));
     }
 
-    private RowResult alreadyDone(Connection connection, RowTask task, Claim claim) throws SQLException {
+    private void notDue(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+        if (claim.waitMillis() < MAX_LOCAL_WAIT.toMillis()) {
+            connection.rollback();
+            batch.backOff(BackoffReason.EARLY, Math.max(1, claim.waitMillis()));
+        } else {
+            DueRecord record = batch.current().record();
+            rollback(connection, batch, ExecutorReply.early(record, claim.requireRow(), claim.waitMillis()));
+            log.count(claim.name(), Outcome.EARLY);
+        }
+    }
+
+    private void alreadyDone(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
         // A row that was cancelled before its run still has its secrets.
-        boolean scrubbed = scrubber.scrub(connection, claim);
+        boolean scrubbed = context.scrubber().scrub(connection, claim);
         // Committing the row lock flushes another worker's asynchronous completion.
         if (scrubbed || table.allowsAsyncCommit()) {
             connection.commit();
@@ -188,42 +158,41 @@ final class RowStamper {
             connection.rollback();
         }
         log.count(claim.name(), Outcome.SETTLED);
-        return done(task, claim);
+        done(batch, claim);
     }
 
     /** The row has a newer stamp, whose reply may have been lost. */
-    private RowResult repeatReply(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
-        RowTask task = batch.current();
+    private void repeatReply(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+        DueRecord record = batch.current().record();
         ClaimedRow row = claim.requireRow();
         log.count(row.name(), Outcome.REPEATED);
         if (row.isDead()) {
+            ExecutorReply dead = ExecutorReply.fromStoredState(record, claim);
             // The row decides: the configuration may have changed, or an operator has skipped the row.
-            boolean stopsKey = table.stopsKey(connection, task.record().row());
-            ExecutorReply dead = ExecutorReply.fromStoredState(task.record(), claim);
-            ExecutorReply reply = stopsKey ? dead.withStopsKey() : dead;
-            long asOfNanos = System.nanoTime();
-            connection.rollback();
-            return RowResult.finished(task, () -> replies.send(task, reply, asOfNanos));
-        }
-        if (ExecutorReply.wasRescheduled(task.record(), row)) {
+            rollback(connection, batch, table.stopsKey(connection, record.row()) ? dead.withStopsKey() : dead);
+        } else if (ExecutorReply.wasRescheduled(record, row)) {
             // The command was rescheduled, and the router has a later record of it.
             connection.rollback();
-            return replyIfDispatched(task, () -> ExecutorReply.rescheduled(task.record()));
+            reply(batch, record.isFromLane() ? ExecutorReply.rescheduled(record) : null);
+        } else {
+            ExecutorReply reply = withKeyPolicy(ExecutorReply.fromStoredState(record, claim), row.name());
+            commitWaiting(connection, batch, claim, claim.place(), reply);
         }
-        ExecutorReply reply = withKeyPolicy(ExecutorReply.fromStoredState(task.record(), claim), row.name());
-        return commitWaiting(connection, batch, claim, placeOf(task, claim), reply);
     }
 
     /** An earlier row of the key waits, so this row and the queued ones wait too. */
-    private RowResult blocked(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
-        RowTask task = batch.current();
-        List<RowTask> queued = new ArrayList<>(List.of(task));
+    private void blocked(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+        List<RowTask> queued = new ArrayList<>(List.of(batch.current()));
         queued.addAll(blockable(batch));
         Map<RowTask, ExecutorReply> blocked =
-                stampBlocked(connection, claim, placeOf(task, claim).packed() - 1, queued, claim.blockerId());
-        RowResult result = commit(connection, Map.of(), blocked);
-        // The row may have changed between two statements; the next claim finds out how.
-        return blocked.containsKey(task) ? result : RowResult.backOff(task, BackoffReason.BUSY, metrics);
+                stampBlocked(connection, claim, claim.place().packed() - 1, queued, claim.blockerId());
+        if (blocked.containsKey(batch.current())) {
+            commit(connection, batch, null, blocked);
+        } else {
+            // The row may have changed between two statements; the next claim finds out how.
+            connection.commit();
+            batch.backOff(BackoffReason.BUSY);
+        }
     }
 
     /** A row that the router has rejected does not wait. Its own claim stamps it dead. */
@@ -237,7 +206,7 @@ final class RowStamper {
             Connection connection, Claim claim, long after, List<RowTask> queued, @Nullable UUID blocker)
             throws SQLException {
         String key = claim.requireRow().orderingKey();
-        if (key == null) {
+        if (key == null || queued.isEmpty()) {
             return Map.of();
         }
         List<ClaimRequest> requests =
@@ -257,17 +226,27 @@ final class RowStamper {
         return repliesByTask;
     }
 
-    private RowResult commit(
-            Connection connection, Map<RowTask, ExecutorReply> head, Map<RowTask, ExecutorReply> blocked)
+    /** @param reply for the current row; null if that is among the blocked rows */
+    private void commit(
+            Connection connection, KeyBatch batch, @Nullable ExecutorReply reply, Map<RowTask, ExecutorReply> blocked)
             throws SQLException {
-        Map<RowTask, ExecutorReply> repliesByTask = new LinkedHashMap<>(head);
-        repliesByTask.putAll(blocked);
+        RowTask head = batch.current();
         long asOfNanos = System.nanoTime();
         connection.commit();
-        return RowResult.finished(List.copyOf(repliesByTask.keySet()), () -> {
-            blocked.keySet().forEach(task -> log.count(task.record().name(), Outcome.BEHIND));
-            repliesByTask.forEach((task, reply) -> replies.send(task, reply, asOfNanos));
-        });
+        if (reply != null) {
+            batch.finish(head, () -> context.replies().send(head, reply, asOfNanos));
+        }
+        blocked.forEach((task, behind) -> batch.finish(task, () -> {
+            log.count(task.record().name(), Outcome.BEHIND);
+            context.replies().send(task, behind, asOfNanos);
+        }));
+    }
+
+    private void rollback(Connection connection, KeyBatch batch, ExecutorReply reply) throws SQLException {
+        RowTask head = batch.current();
+        long asOfNanos = System.nanoTime();
+        connection.rollback();
+        batch.finish(head, () -> context.replies().send(head, reply, asOfNanos));
     }
 
     /** When a lane overflows, the router must know whether a blocked row's dead letter would stop the key. */
@@ -275,23 +254,17 @@ final class RowStamper {
         return reply.kind() == RecordKind.BEHIND && config.haltsKey(name) ? reply.withStopsKey() : reply;
     }
 
-    private RowResult done(RowTask task, Claim claim) {
-        return replyIfDispatched(task, () -> ExecutorReply.done(task.record(), claim.requireRow()));
-    }
-
     /** The router awaits a reply only for a row that it dispatched from a lane. */
-    private RowResult replyIfDispatched(RowTask task, Supplier<ExecutorReply> reply) {
-        return task.record().isFromLane() ? reply(task, reply.get()) : RowResult.finished(task, task::settle);
+    private void done(KeyBatch batch, Claim claim) {
+        DueRecord record = batch.current().record();
+        reply(batch, record.isFromLane() ? ExecutorReply.done(record, claim.requireRow()) : null);
     }
 
-    /** Sends a reply that never becomes outdated. */
-    private RowResult reply(RowTask task, ExecutorReply reply) {
-        return RowResult.finished(task, () -> replies.send(task, reply));
-    }
-
-    private static Place placeOf(RowTask task, Claim claim) {
-        Place stored = claim.requireRow().progress().place();
-        return stored != null ? stored : task.record().row().place();
+    /** Finishes the current row with a reply that never becomes outdated, or without a reply. */
+    private void reply(KeyBatch batch, @Nullable ExecutorReply reply) {
+        RowTask head = batch.current();
+        batch.finish(
+                head, reply == null ? head::settle : () -> context.replies().send(head, reply));
     }
 
     /** The claim holds the row lock, so this means a bug or a write that bypassed the SQL functions. */

@@ -4,15 +4,14 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.ManagedConnection;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.KeyQueue;
-import io.tailrace.executor.consumer.QueueProcessor;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
-import io.tailrace.executor.run.RowResult.Commit;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -29,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>After any exception the transaction is rolled back or in doubt. The row is then claimed again, and the claim finds
  * its state. Thread-safe.
  */
-public final class RowWorker implements QueueProcessor {
+public final class RowWorker {
 
     private static final Logger LOG = LoggerFactory.getLogger(RowWorker.class);
 
@@ -41,105 +40,104 @@ public final class RowWorker implements QueueProcessor {
     private final RowClaimer claimer;
     private final HandlerInvoker invoker;
     private final RowStamper stamper;
-    private final CrashSuspects suspects;
 
     public RowWorker(WorkerContext context, HandlerWatchdog watchdog) {
         this.context = context;
         this.channel = context.channel();
         this.invoker = new HandlerInvoker(channel, watchdog, context.metrics()::recordDuration);
-        this.suspects = new CrashSuspects(context.pool(), channel.table(), channel.config());
-        this.claimer = new RowClaimer(context, suspects);
+        this.claimer = new RowClaimer(context);
         this.stamper = new RowStamper(context);
         this.shared = new SharedTransactionRunner(context, invoker);
     }
 
-    @Override
-    public Outcome run(KeyQueue queue) {
-        return shared.run(queue).orElseGet(() -> runOneByOne(queue));
-    }
-
-    private Outcome runOneByOne(KeyQueue queue) {
-        KeyBatch batch = new KeyBatch(queue);
+    /** Returns the delay before the queue runs again. */
+    public Duration run(KeyQueue queue) {
+        if (shared.run(queue)) {
+            return Duration.ZERO;
+        }
+        KeyBatch batch = new KeyBatch(queue, context.metrics());
         if (ClaimState.of(batch.current()).external == null) {
             withConnection(batch, this::processAll);
-            if (batch.last().commit() != Commit.LEASE) {
-                return batch.outcome();
+            // After a backoff the commit of a lease is in doubt, so its handler must not run.
+            if (ClaimState.of(batch.current()).external == null
+                    || !batch.delay().isZero()) {
+                return batch.delay();
             }
             runExternal(batch.current());
         }
-        withConnection(batch, (connection, rows) -> rows.add(stampExternal(connection, rows)));
-        return batch.outcome();
+        withConnection(batch, this::stampExternal);
+        return batch.delay();
     }
 
-    @Override
     public void onDropped(List<RowTask> tasks) {
-        suspects.refundAll(tasks);
+        claimer.refundAll(tasks);
     }
 
     private void processAll(Connection connection, KeyBatch batch) throws SQLException {
-        batch.add(process(connection, batch));
+        process(connection, batch);
         while (batch.advance()) {
             try {
-                batch.add(process(connection, batch));
+                process(connection, batch);
             } catch (SQLException error) {
                 // Replies for the earlier rows are still sent.
                 connection.rollback();
-                batch.add(backOff(batch.current(), error));
+                backOff(batch, error);
             }
         }
         batch.flush(connection, channel.table());
     }
 
-    private RowResult process(Connection connection, KeyBatch batch) throws SQLException {
+    private void process(Connection connection, KeyBatch batch) throws SQLException {
         RowClaimer.Claimed claimed = claimer.claim(connection, batch.current());
         Claim claim = claimed.claim();
         if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
-            return stamper.stamp(connection, batch, claim, claimed.decision());
+            stamper.stamp(connection, batch, claim, claimed.decision());
+            return;
         }
         context.metrics().recordDueLag(claim.requireRow().lagMillis());
-        if (run.handler() instanceof ExternalHandler handler) {
-            return lease(
-                    connection, batch.current(), new ExternalRun(context.pool(), channel, claim, handler, run.probe()));
+        if (run.handler() instanceof ExternalHandler) {
+            ExternalRun external = new ExternalRun(connection, context, claim, run);
+            // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
+            ClaimState.of(batch.current()).external = external;
+            connection.commit();
+            batch.onCommit(false);
+            return;
         }
         HandlerOutcome outcome =
                 invoker.call(run.handler(), connection, claim, channel.config().handlerTimeout());
         if (outcome.isSuccess()) {
-            return complete(connection, batch, claim, run.probe());
+            complete(connection, batch, claim, run);
+            return;
         }
         boolean stale = outcome.thrown() != null && HandlerErrorKind.requiresNewConnection(outcome.thrown());
         if (stale && ManagedConnection.isManaged(connection)) {
             // The rollback returns it to an unknown pool, which replaces only broken connections.
             connection.abort(Runnable::run);
         }
-        RowResult result = fail(connection, batch, claim, outcome, run.probe());
+        fail(connection, batch, claim, outcome, run.probe());
         if (stale && !ManagedConnection.isManaged(connection)) {
             context.pool().evictConnection(connection);
         }
-        return result;
     }
 
     /** The handler's writes and the completion commit together or not at all. */
-    private RowResult complete(Connection connection, KeyBatch batch, Claim claim, boolean probe) {
+    private void complete(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler run) {
         RowTask task = batch.current();
-        boolean async = channel.table().allowsAsyncCommit() && !probe && batch.hasNext();
         try {
-            Optional<RowResult> completed = stamper.complete(connection, task, claim, async);
-            if (completed.isEmpty()) {
-                return claimAgain(connection, task, channel.policy(claim, task).claimLost(null));
+            if (!stamper.complete(connection, batch, claim, run)) {
+                claimAgain(connection, batch, channel.policy(claim, task).claimLost(null));
             }
-            context.pauses().onSuccess(claim, probe);
-            return completed.get();
         } catch (SQLException thrown) {
             SQLException error = withSqlState(connection, thrown);
             // Before the outage check: this transaction may hold the resource that the server lacks.
             rollback(connection);
             FailurePolicy policy = channel.policy(claim, task);
-            return claimAgain(connection, task, isOutage(error, policy) ? OUTAGE : policy.afterCommitFailure(error));
+            claimAgain(connection, batch, isOutage(error, policy) ? OUTAGE : policy.afterCommitFailure(error));
         }
     }
 
     /** Rolls back the handler's writes and stamps the failure, if possible in the same transaction. */
-    private RowResult fail(Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, boolean probe) {
+    private void fail(Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, boolean probe) {
         RowTask task = batch.current();
         SQLException rollbackError = undoHandler(connection, channel.table(), outcome);
         FailurePolicy policy = channel.policy(claim, task);
@@ -151,12 +149,13 @@ public final class RowWorker implements QueueProcessor {
         boolean undone = rollbackError == null && !ManagedConnection.isManaged(connection);
         if (undone && !(decision instanceof RowDecision.ClaimAgain)) {
             try {
-                return stamper.stamp(connection, batch, claim, decision);
+                stamper.stamp(connection, batch, claim, decision);
+                return;
             } catch (SQLException error) {
                 LOG.debug("The stamp failed and is repeated in a new transaction: {}", task.record(), error);
             }
         }
-        return claimAgain(connection, task, decision);
+        claimAgain(connection, batch, decision);
     }
 
     /** Returns whether a database-wide outage caused the error. If so, the workers pause until it ends. */
@@ -175,35 +174,28 @@ public final class RowWorker implements QueueProcessor {
             return probe ? new RowDecision.Pause(claim.name(), wait.errorDetails()) : decision;
         }
         if (!(decision instanceof RowDecision.ClaimAgain)) {
-            context.pauses().onFailure(claim, probe);
+            context.pauses().onResult(claim, probe, false);
         }
         return decision;
     }
 
     /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
-    private RowResult claimAgain(Connection connection, RowTask task, RowDecision decision) {
+    private void claimAgain(Connection connection, KeyBatch batch, RowDecision decision) {
         rollback(connection);
-        if (!(decision instanceof RowDecision.ClaimAgain repeat)) {
-            ClaimState.of(task).unstamped = decision;
-            return backOff(task, BackoffReason.LOST);
+        if (decision instanceof RowDecision.ClaimAgain repeat) {
+            claimer.refundIfConnected(connection, batch.current());
+            repeat(batch, repeat);
+        } else {
+            ClaimState.of(batch.current()).unstamped = decision;
+            batch.backOff(BackoffReason.LOST);
         }
-        suspects.refundIfConnected(connection, task);
-        return repeat(task, repeat);
     }
 
-    private RowResult repeat(RowTask task, RowDecision.ClaimAgain repeat) {
+    private static void repeat(KeyBatch batch, RowDecision.ClaimAgain repeat) {
         if (repeat.reason() != BackoffReason.LOST) {
-            ClaimState.of(task).conflicts++;
+            ClaimState.of(batch.current()).conflicts++;
         }
-        return backOff(task, repeat.reason());
-    }
-
-    private static RowResult lease(Connection connection, RowTask task, ExternalRun run) throws SQLException {
-        run.acquireLease(connection);
-        // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
-        ClaimState.of(task).external = run;
-        connection.commit();
-        return RowResult.LEASED;
+        batch.backOff(repeat.reason());
     }
 
     private void runExternal(RowTask task) {
@@ -211,22 +203,22 @@ public final class RowWorker implements QueueProcessor {
         ExternalRun run = Objects.requireNonNull(state.external);
         // After an unexpected exception below, the lease expires and uses an attempt.
         state.external = null;
-        Duration timeout = run.handler.timeout().orElse(channel.config().handlerTimeout());
-        HandlerOutcome outcome = invoker.callExternal(run, timeout);
+        ExternalHandler handler = (ExternalHandler) run.decision.handler();
+        Duration timeout = handler.timeout().orElse(channel.config().handlerTimeout());
+        HandlerOutcome outcome = invoker.callExternal(handler, run, timeout);
         if (outcome.isSuccess()) {
             run.failure = null;
         } else {
             RowDecision decision =
                     channel.policy(run.claim, state.conflicts, timeout).afterRun(outcome, null);
-            run.failure = reportToBreaker(decision, run.claim, run.probe);
+            run.failure = reportToBreaker(decision, run.claim, run.decision.probe());
         }
         run.started = true;
         state.external = run;
     }
 
-    private RowResult stampExternal(Connection connection, KeyBatch batch) throws SQLException {
-        RowTask task = batch.current();
-        ClaimState state = ClaimState.of(task);
+    private void stampExternal(Connection connection, KeyBatch batch) throws SQLException {
+        ClaimState state = ClaimState.of(batch.current());
         ExternalRun run = Objects.requireNonNull(state.external);
         Claim claim = run.convertToClaim(connection).orElse(null);
         if (claim == null) {
@@ -239,20 +231,16 @@ public final class RowWorker implements QueueProcessor {
                         run.claim.id(),
                         SafeText.of(run.claim.name()));
             }
-            return backOff(task, run.started ? BackoffReason.FENCED : BackoffReason.LOST);
-        }
-        RowDecision failure = run.failure;
-        if (failure == null) {
-            RowResult result = stamper.completeExternal(connection, task, claim);
-            context.pauses().onSuccess(claim, run.probe);
-            return result;
-        }
-        if (failure instanceof RowDecision.ClaimAgain repeat) {
+            batch.backOff(run.started ? BackoffReason.FENCED : BackoffReason.LOST);
+        } else if (run.failure instanceof RowDecision.ClaimAgain repeat) {
             connection.commit();
             state.external = null;
-            return repeat(task, repeat);
+            repeat(batch, repeat);
+        } else if (run.failure != null) {
+            stamper.stamp(connection, batch, claim, run.failure);
+        } else if (!stamper.complete(connection, batch, claim, run.decision)) {
+            throw RowStamper.claimLost();
         }
-        return stamper.stamp(connection, batch, claim, failure);
     }
 
     private interface BatchAction {
@@ -268,30 +256,26 @@ public final class RowWorker implements QueueProcessor {
                     : context.pool().getConnection();
         } catch (SQLException error) {
             context.database().markDown(error);
-            batch.add(backOff(batch.current(), BackoffReason.LOST));
+            batch.backOff(BackoffReason.LOST);
             return;
         }
         try (connection) {
             action.run(connection, batch);
         } catch (SQLException error) {
             batch.discardUnreported();
-            batch.add(backOff(batch.current(), error));
+            backOff(batch, error);
         }
         // After the connection is returned: sending may block on the broker.
-        batch.sendReplies();
+        batch.report();
     }
 
     /** A claim, a stamp or a commit has failed. That uses no attempt. */
-    private RowResult backOff(RowTask task, SQLException error) {
-        if (HandlerErrorKind.of(error) == HandlerErrorKind.CONFLICT) {
-            return backOff(task, BackoffReason.CONFLICT);
+    private void backOff(KeyBatch batch, SQLException error) {
+        boolean conflict = HandlerErrorKind.of(error) == HandlerErrorKind.CONFLICT;
+        if (!conflict) {
+            context.database().onSqlError(batch.current(), error);
         }
-        context.database().onSqlError(task, error);
-        return backOff(task, BackoffReason.LOST);
-    }
-
-    private RowResult backOff(RowTask task, BackoffReason reason) {
-        return RowResult.backOff(task, reason, context.metrics());
+        batch.backOff(conflict ? BackoffReason.CONFLICT : BackoffReason.LOST);
     }
 
     /** Returns the error if the transaction is unusable. */

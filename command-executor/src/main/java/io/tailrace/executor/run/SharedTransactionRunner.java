@@ -4,7 +4,6 @@ import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.SharedClaim;
 import io.tailrace.executor.consumer.DueRecord;
 import io.tailrace.executor.consumer.KeyQueue;
-import io.tailrace.executor.consumer.QueueProcessor;
 import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
@@ -67,14 +66,12 @@ final class SharedTransactionRunner {
                 && handlers.interceptors().stream().allMatch(CommandInterceptor::allowsSharedTransaction);
     }
 
-    /** Returns the completed tasks of this and other queues. Empty if there is nothing to share, and the head must run alone. */
-    Optional<QueueProcessor.Outcome> run(KeyQueue queue) {
-        if (!enabled || !isEligible(queue.head())) {
-            return Optional.empty();
-        }
-        List<RowTask> tasks = queue.collect(limit(), this::isEligible);
+    /** Finishes tasks of this and other queues. Returns false if there is nothing to share, and the head must run alone. */
+    boolean run(KeyQueue queue) {
+        List<RowTask> tasks =
+                enabled && isEligible(queue.head()) ? queue.collect(limit(), this::isEligible) : List.of();
         if (tasks.size() < 2) {
-            return Optional.empty();
+            return false;
         }
         Map<RowTask, Claim> ran = new LinkedHashMap<>();
         boolean committed = false;
@@ -90,11 +87,10 @@ final class SharedTransactionRunner {
             tasks.forEach(RowTask::runAlone);
         }
         resize(committed);
-        if (!committed) {
-            ran.clear();
+        if (committed) {
+            ran.forEach(this::onCommitted);
         }
-        ran.forEach(this::onCommitted);
-        return Optional.of(QueueProcessor.Outcome.finished(List.copyOf(ran.keySet())));
+        return true;
     }
 
     /** Returns false at the first handler that does not succeed. */
@@ -128,9 +124,10 @@ final class SharedTransactionRunner {
 
     private void onCommitted(RowTask task, Claim claim) {
         context.metrics().recordDueLag(claim.requireRow().lagMillis());
-        context.pauses().onSuccess(claim, false);
+        context.pauses().onResult(claim, false, true);
         context.log().completed(claim);
         task.settle();
+        task.finish();
     }
 
     private boolean isEligible(RowTask task) {

@@ -5,6 +5,7 @@ import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.sql.Connection;
@@ -35,11 +36,6 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
      * @param decision null if the handler succeeded or did not run
      */
     public record RunResult(Claim claim, @Nullable RowDecision decision) {
-
-        /** Returns whether the handler succeeded and the row is completed. */
-        public boolean isDone() {
-            return claim.verdict() == Claim.Verdict.RUN && decision == null;
-        }
 
         /** Returns the outcome, which may not be stamped yet. Empty if the row did not run or the connection was lost. */
         public Optional<Outcome> outcome() {
@@ -81,12 +77,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                         wait.attemptsUsed(), toDelay(wait.retryTime()), wait.errorDetails(), wait.outcome())
                 : result.decision;
         if (decision != null) {
-            RowStamper.write(
-                    connection,
-                    channel.table(),
-                    claim,
-                    decision,
-                    channel.config().haltsKey(claim.name()));
+            channel.table().stamp(connection, claim, decision, channel.config().haltsKey(claim.name()));
         }
     }
 

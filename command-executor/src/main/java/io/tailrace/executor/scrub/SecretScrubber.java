@@ -6,11 +6,11 @@ import io.tailrace.broker.GroupOffsetInitializer;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KeyPartitions;
-import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.ScrubTable;
+import io.tailrace.executor.consumer.RetryLoop;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -19,8 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -52,8 +50,6 @@ public final class SecretScrubber implements AutoCloseable {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
-
     /** Every row of a poll may wait for a lock, and the total must stay below {@code max.poll.interval.ms}. */
     private static final int MAX_POLL_RECORDS = 200;
 
@@ -68,8 +64,7 @@ public final class SecretScrubber implements AutoCloseable {
     private final ExecutorMetrics metrics;
     private final InstantSource clock;
     private final Secrets secrets;
-    private final CountDownLatch stopping = new CountDownLatch(1);
-    private final Thread thread = Daemons.thread("tailrace-executor-scrub", this::run);
+    private final RetryLoop loop = new RetryLoop("tailrace-executor-scrub", this::run);
     private boolean offsetsInitialized;
     private boolean logged;
 
@@ -88,7 +83,7 @@ public final class SecretScrubber implements AutoCloseable {
 
     public void start() {
         metrics.registerScrubLag(this::lagSeconds);
-        thread.start();
+        loop.start();
     }
 
     private double lagSeconds() {
@@ -104,40 +99,31 @@ public final class SecretScrubber implements AutoCloseable {
 
     @Override
     public void close() {
-        stopping.countDown();
-        try {
-            thread.join(CLOSE_TIMEOUT.multipliedBy(2).toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        loop.stop(CLOSE_TIMEOUT.multipliedBy(2));
     }
 
-    private void run() {
-        while (stopping.getCount() > 0) {
-            try {
-                initializeOffsets();
-                consume();
-            } catch (StartRefused | InvalidOffsetException e) {
-                markLagging(clock.millis());
-                LOG.error(
-                        "Erasing of secrets has stopped; finished rows keep their secrets"
-                                + " until you correct this and restart the executor: source={} {}",
-                        config.source().name(),
-                        e.getMessage());
-                return;
-            } catch (KafkaException | SQLException outage) {
-                logOutage(outage);
-                markLagging(clock.millis());
-                backOff();
-            } catch (RuntimeException bug) {
-                markLagging(clock.millis());
-                LOG.error(
-                        "Unexpected error while erasing secrets from finished rows; erasing is restarted: source={}",
-                        config.source().name(),
-                        bug);
-                backOff();
-            }
+    private Duration run() {
+        try {
+            initializeOffsets();
+            consume();
+            return Duration.ZERO;
+        } catch (StartRefused | InvalidOffsetException e) {
+            LOG.error(
+                    "Erasing of secrets has stopped; finished rows keep their secrets"
+                            + " until you correct this and restart the executor: source={} {}",
+                    config.source().name(),
+                    e.getMessage());
+            loop.stop();
+        } catch (KafkaException | SQLException outage) {
+            logOutage(outage);
+        } catch (RuntimeException bug) {
+            LOG.error(
+                    "Unexpected error while erasing secrets from finished rows; erasing is restarted: source={}",
+                    config.source().name(),
+                    bug);
         }
+        markLagging(clock.millis());
+        return RetryLoop.BACKOFF;
     }
 
     private String group() {
@@ -170,7 +156,7 @@ public final class SecretScrubber implements AutoCloseable {
             List<ScrubRequest> deferred = new ArrayList<>();
             Map<TopicPartition, OffsetAndMetadata> committed = Map.of();
             long lastRetryMillis = clock.millis();
-            while (stopping.getCount() > 0) {
+            while (!loop.isStopping()) {
                 consumer.resume(consumer.paused());
                 if (deferred.size() >= MAX_DEFERRED) {
                     consumer.pause(consumer.assignment());
@@ -178,7 +164,7 @@ public final class SecretScrubber implements AutoCloseable {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
                 // The new owner of a revoked partition reads its requests again.
                 deferred.removeIf(request -> !consumer.assignment().contains(request.partition()));
-                if (!deferred.isEmpty() && clock.millis() - lastRetryMillis >= RETRY_BACKOFF.toMillis()) {
+                if (!deferred.isEmpty() && clock.millis() - lastRetryMillis >= RetryLoop.BACKOFF.toMillis()) {
                     deferred = new ArrayList<>(rows.scrub(pool, deferred));
                     lastRetryMillis = clock.millis();
                 }
@@ -248,14 +234,6 @@ public final class SecretScrubber implements AutoCloseable {
                     outage instanceof SQLException sqlError
                             ? ScrubTable.describe(sqlError)
                             : outage + KafkaErrors.advice(outage));
-        }
-    }
-
-    private void backOff() {
-        try {
-            stopping.await(RETRY_BACKOFF.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 }

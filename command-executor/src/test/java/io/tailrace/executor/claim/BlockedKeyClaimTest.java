@@ -128,7 +128,7 @@ class BlockedKeyClaimTest {
             UUID dead = UUID.randomUUID();
             UUID next = UUID.randomUUID();
             Claim claimed = inbox.claim(connection, event(dead, KEY, 5, 0, false));
-            assertThat(inbox.stampDead(connection, claimed, 1, Reason.REJECTED, "E: x", true))
+            assertThat(inbox.stamp(connection, claimed, Decisions.dead(Reason.REJECTED, "E: x"), true))
                     .isPresent();
             connection.commit();
 
@@ -157,7 +157,7 @@ class BlockedKeyClaimTest {
             connection.rollback();
 
             Claim unkeyed = inbox.claim(connection, event(UUID.randomUUID(), null, 9, 0, false));
-            assertThat(inbox.stampDead(connection, unkeyed, 1, Reason.REJECTED, "E: x", true))
+            assertThat(inbox.stamp(connection, unkeyed, Decisions.dead(Reason.REJECTED, "E: x"), true))
                     .isPresent();
             assertThat(inbox.stopsKey(connection, unkeyed.request())).isFalse();
         }
@@ -167,7 +167,7 @@ class BlockedKeyClaimTest {
             throws SQLException {
         UUID id = insert(connection, key);
         Claim claimed = claim(connection, id, key, offset);
-        assertThat(commands.stampDead(connection, claimed, 1, Reason.REJECTED, "E: x", stopsKey))
+        assertThat(commands.stamp(connection, claimed, Decisions.dead(Reason.REJECTED, "E: x"), stopsKey))
                 .isPresent();
         connection.commit();
         return id;
@@ -213,7 +213,7 @@ class BlockedKeyClaimTest {
     private UUID insertWaiting(Connection connection, long offset) throws SQLException {
         UUID id = insert(connection, KEY);
         Claim failed = claim(connection, id, KEY, offset);
-        commands.stampWaiting(connection, failed, 1, RetryTime.after(Duration.ZERO), null);
+        commands.stamp(connection, failed, Decisions.waiting(1, RetryTime.after(Duration.ZERO), null), false);
         connection.commit();
         return id;
     }
@@ -223,7 +223,7 @@ class BlockedKeyClaimTest {
     }
 
     private static ClaimRequest request(UUID id, @Nullable String key, long offset, int revision) {
-        return new ClaimRequest(id, "ns/db", key, new Place(1, offset), revision, OptionalLong.empty(), false);
+        return new ClaimRequest(id, "ns/db", key, new Place(1, offset), revision, OptionalLong.empty(), false, null);
     }
 
     private static ClaimRequest event(UUID id, @Nullable String key, long offset, int revision, boolean replay) {

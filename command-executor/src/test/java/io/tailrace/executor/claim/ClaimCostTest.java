@@ -67,7 +67,8 @@ class ClaimCostTest {
             assertThat(table.completeAndCommit(connection, first, false)).isTrue();
             Claim second = table.claim(connection, two.get(1));
             table.rollbackToSavepoint(connection);
-            assertThat(table.stampWaiting(connection, second, 1, RetryTime.after(Duration.ZERO), null))
+            assertThat(table.stamp(
+                            connection, second, Decisions.waiting(1, RetryTime.after(Duration.ZERO), null), false))
                     .isPresent();
             connection.commit();
             assertThat(multiXacts(connection) - before).isZero();
@@ -134,7 +135,8 @@ class ClaimCostTest {
                         new Place(1, 10_000),
                         0,
                         OptionalLong.empty(),
-                        false));
+                        false,
+                        null));
             }
         }
         connection.commit();

@@ -80,7 +80,8 @@ class CommandLeasesTest {
             assertThat(claim(connection, id, 5, 0)).isEqualTo(Verdict.EXPIRED);
             Claim expired = table.claim(connection, request(id, "k", 5, 0));
             assertThat(expired.verdict()).isEqualTo(Verdict.EXPIRED);
-            Stamp stamp = table.stampWaiting(connection, expired, 1, RetryTime.after(Duration.ZERO), "gone")
+            Stamp stamp = table.stamp(
+                            connection, expired, Decisions.waiting(1, RetryTime.after(Duration.ZERO), "gone"), false)
                     .orElseThrow();
             assertThat(stamp.attempts()).isEqualTo(1);
             assertThat(stamp.place()).isEqualTo(new Place(1, 5));
@@ -129,7 +130,7 @@ class CommandLeasesTest {
             connection.rollback();
             Claim claimed = acquireLease(connection, id, 1);
             // The claim's transaction has ended. Stamping requires converting the lease back to a claim.
-            assertThat(table.stampDead(connection, claimed, 1, Reason.REJECTED, null, false))
+            assertThat(table.stamp(connection, claimed, Decisions.dead(Reason.REJECTED, "E: x"), false))
                     .isEmpty();
         }
     }
@@ -167,7 +168,7 @@ class CommandLeasesTest {
     }
 
     private static ClaimRequest request(UUID id, @Nullable String key, long offset, int revision) {
-        return new ClaimRequest(id, "ns/db", key, new Place(1, offset), revision, OptionalLong.empty(), false);
+        return new ClaimRequest(id, "ns/db", key, new Place(1, offset), revision, OptionalLong.empty(), false, null);
     }
 
     private static UUID insert(Stack stack, @Nullable String key) throws SQLException {

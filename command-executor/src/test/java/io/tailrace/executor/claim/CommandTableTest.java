@@ -97,7 +97,11 @@ class CommandTableTest {
         UUID next = insert(stack, "k");
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claimed = table.claim(connection, request(head, "k", 5, 0));
-            Stamp stamp = table.stampWaiting(connection, claimed, 1, RetryTime.after(Duration.ofHours(1)), "E: x")
+            Stamp stamp = table.stamp(
+                            connection,
+                            claimed,
+                            Decisions.waiting(1, RetryTime.after(Duration.ofHours(1)), "E: x"),
+                            false)
                     .orElseThrow();
             assertThat(stamp.revision()).isEqualTo(1);
             assertThat(stamp.place()).isEqualTo(new Place(1, 5));
@@ -176,9 +180,9 @@ class CommandTableTest {
             connection.rollback();
             execute(connection, "CREATE TABLE mine ()");
             assertThat(table.complete(connection, old)).isFalse();
-            assertThat(table.stampWaiting(connection, old, 1, RetryTime.after(Duration.ZERO), null))
+            assertThat(table.stamp(connection, old, Decisions.waiting(1, RetryTime.after(Duration.ZERO), null), false))
                     .isEmpty();
-            assertThat(table.stampDead(connection, old, 1, Reason.REJECTED, null, false))
+            assertThat(table.stamp(connection, old, Decisions.dead(Reason.REJECTED, "E: x"), false))
                     .isEmpty();
         }
     }
@@ -343,7 +347,7 @@ class CommandTableTest {
     }
 
     private static ClaimRequest request(UUID id, @Nullable String key, long offset, int revision) {
-        return new ClaimRequest(id, "ns/db", key, new Place(1, offset), revision, OptionalLong.empty(), false);
+        return new ClaimRequest(id, "ns/db", key, new Place(1, offset), revision, OptionalLong.empty(), false, null);
     }
 
     private static UUID insert(Stack stack, @Nullable String key) throws SQLException {

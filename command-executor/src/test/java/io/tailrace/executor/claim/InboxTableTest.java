@@ -9,6 +9,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim.Verdict;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
@@ -84,7 +85,7 @@ class InboxTableTest {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claim = table.claim(connection, request(id, "k", 1, 0, false));
-            Stamp failure = table.stampDead(connection, claim, 1, Reason.RETRIES_EXHAUSTED, "any text", false)
+            Stamp failure = table.stamp(connection, claim, Decisions.dead(Reason.RETRIES_EXHAUSTED, "any text"), false)
                     .orElseThrow();
             connection.commit();
             ClaimRequest next = request(id, "k", 1, 1, false);
@@ -139,12 +140,11 @@ class InboxTableTest {
 
             // That also works on a retry, when the event already has a row.
             UUID retried = UUID.randomUUID();
-            table.stampWaiting(
+            table.stamp(
                     worker,
                     table.claim(worker, request(retried, null, 4, 0, false)),
-                    1,
-                    RetryTime.after(Duration.ZERO),
-                    "E: x");
+                    Decisions.waiting(1, RetryTime.after(Duration.ZERO), "E: x"),
+                    false);
             worker.commit();
             assertThat(inbox.once(application, "billing", retried, () -> {})).isEqualTo(InboxOutcome.WAITING);
             application.rollback();
@@ -163,7 +163,11 @@ class InboxTableTest {
         UUID next = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claimed = table.claim(connection, request(head, "k", 5, 0, false));
-            Stamp stamp = table.stampWaiting(connection, claimed, 1, RetryTime.after(Duration.ofHours(1)), "E: x")
+            Stamp stamp = table.stamp(
+                            connection,
+                            claimed,
+                            Decisions.waiting(1, RetryTime.after(Duration.ofHours(1)), "E: x"),
+                            false)
                     .orElseThrow();
             assertThat(stamp.revision()).isEqualTo(1);
             assertThat(stamp.attempts()).isEqualTo(1);
@@ -192,7 +196,8 @@ class InboxTableTest {
         UUID inFront = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim waiting = table.claim(connection, request(waits, "k", 12, 0, false));
-            assertThat(table.stampWaiting(connection, waiting, 0, RetryTime.after(Duration.ZERO), null))
+            assertThat(table.stamp(
+                            connection, waiting, Decisions.waiting(0, RetryTime.after(Duration.ZERO), null), false))
                     .isPresent();
             connection.commit();
             table.complete(connection, table.claim(connection, request(done, "k", 2, 0, false)));
@@ -219,9 +224,9 @@ class InboxTableTest {
         UUID next = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim waiting = table.claim(connection, request(head, "k", 5, 0, false));
-            table.stampWaiting(connection, waiting, 1, RetryTime.after(Duration.ZERO), null);
+            table.stamp(connection, waiting, Decisions.waiting(1, RetryTime.after(Duration.ZERO), null), false);
             waiting = table.claim(connection, request(next, "other", 6, 0, false));
-            table.stampWaiting(connection, waiting, 1, RetryTime.after(Duration.ZERO), null);
+            table.stamp(connection, waiting, Decisions.waiting(1, RetryTime.after(Duration.ZERO), null), false);
             connection.commit();
 
             Claim blocked = table.claim(connection, request(next, "k", 6, 3, false));
@@ -237,7 +242,7 @@ class InboxTableTest {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claimed = table.claim(connection, request(id, "k", 5, 0, false));
-            Stamp dead = table.stampDead(connection, claimed, 1, Reason.REJECTED, "E: x", false)
+            Stamp dead = table.stamp(connection, claimed, Decisions.dead(Reason.REJECTED, "E: x"), false)
                     .orElseThrow();
             connection.commit();
             assertThat(claim(connection, id, "k", 5, 0)).isEqualTo(Verdict.REPEAT);
@@ -265,7 +270,11 @@ class InboxTableTest {
                     .isEqualTo(Verdict.DEAD);
             connection.rollback();
             Claim again = table.claim(connection, request(id, "k", 5, dead.revision(), true));
-            assertThat(table.stampWaiting(connection, again, 1, RetryTime.after(Duration.ZERO), "E: y")
+            assertThat(table.stamp(
+                                    connection,
+                                    again,
+                                    Decisions.waiting(1, RetryTime.after(Duration.ZERO), "E: y"),
+                                    false)
                             .orElseThrow()
                             .revision())
                     .isEqualTo(dead.revision() + 1);
@@ -284,8 +293,9 @@ class InboxTableTest {
         UUID id = UUID.randomUUID();
         try (Connection connection = ClaimDatabase.open(stack)) {
             Claim claim = table.claim(connection, request(id, "k", 5, 0, false));
-            Stamp paused =
-                    table.stampPaused(connection, claim, "shop.paid", "E: x").orElseThrow();
+            Stamp paused = table.stamp(
+                            connection, claim, new RowDecision.Pause("shop.paid", ErrorDetails.of("E", "x")), false)
+                    .orElseThrow();
             connection.commit();
             assertThat(paused.revision()).isEqualTo(1);
             assertThat(paused.attempts()).isZero();

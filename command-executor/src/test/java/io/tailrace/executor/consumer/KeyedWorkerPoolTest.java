@@ -32,16 +32,19 @@ class KeyedWorkerPoolTest {
             queues.startIsolation(slow);
             queues.submit(slow, List.of(row(slow, 1), row(slow, 2)));
             queues.submit(other, List.of(row(other, 3)));
-            queues.start(queue -> {
-                long offset = queue.head().record().offset();
-                suspects.put(offset, queue.head().isSuspect());
-                if (offset == 1) {
-                    awaitUninterruptibly(go);
-                } else {
-                    others.countDown();
-                }
-                return QueueProcessor.Outcome.finished(List.of(queue.head()));
-            });
+            queues.start(
+                    queue -> {
+                        long offset = queue.head().record().offset();
+                        suspects.put(offset, queue.head().isSuspect());
+                        if (offset == 1) {
+                            awaitUninterruptibly(go);
+                        } else {
+                            others.countDown();
+                        }
+                        queue.head().finish();
+                        return Duration.ZERO;
+                    },
+                    dropped -> {});
             assertThat(others.await(20, TimeUnit.SECONDS)).as("%s", suspects).isTrue();
             assertThat(suspects)
                     .as("each partition has its own isolation timeout")
@@ -65,7 +68,7 @@ class KeyedWorkerPoolTest {
                 null,
                 Headers.empty(),
                 false,
-                new ClaimRequest(id, "ns/db", null, new Place(1, offset), 0, OptionalLong.empty(), false));
+                new ClaimRequest(id, "ns/db", null, new Place(1, offset), 0, OptionalLong.empty(), false, null));
     }
 
     private static void awaitUninterruptibly(CountDownLatch latch) {

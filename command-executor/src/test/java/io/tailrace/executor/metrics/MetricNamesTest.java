@@ -26,20 +26,20 @@ class MetricNamesTest {
     void limitsCardinalityOfNameTag() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "billing", 1);
-        for (int i = 0; i < 2 * NameTagLimiter.MAX_NAMES; i++) {
+        for (int i = 0; i < 2 * HandlerMetrics.MAX_NAMES; i++) {
             metrics.recordOutcome("sales.e" + i, Outcome.COMPLETED);
             metrics.recordDuration("sales.e" + i, Duration.ZERO);
             metrics.recordAttempts("sales.e" + i, 1);
         }
 
         for (String meter : Set.of("processed", "duration", "attempts")) {
-            assertThat(registry.find(ExecutorMetrics.PREFIX + meter).meters()).hasSize(NameTagLimiter.MAX_NAMES + 1);
+            assertThat(registry.find(ExecutorMetrics.PREFIX + meter).meters()).hasSize(HandlerMetrics.MAX_NAMES + 1);
         }
         assertThat(registry.get("tailrace.executor.attempts")
-                        .tag("name", NameTagLimiter.OTHERS)
+                        .tag("name", HandlerMetrics.OTHERS)
                         .counter()
                         .count())
-                .isEqualTo(NameTagLimiter.MAX_NAMES);
+                .isEqualTo(HandlerMetrics.MAX_NAMES);
     }
 
     @Test
@@ -92,7 +92,7 @@ class MetricNamesTest {
         metrics.registerScrubLag(() -> 0);
         metrics.recordScrubbed(0);
         metrics.recordScrubRejected();
-        new FastPathMetrics(registry, "shop", "billing").recordOutcome(Outcome.COMPLETED);
+        new HandlerMetrics(registry, "shop", "billing").recordFastPath(Outcome.COMPLETED);
 
         MetricsReference.assertListed("Executor", registry);
         ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));

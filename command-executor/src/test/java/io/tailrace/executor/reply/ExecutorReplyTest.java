@@ -12,6 +12,7 @@ import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.DueRecord;
 import java.util.List;
@@ -147,7 +148,7 @@ class ExecutorReplyTest {
                 payload == null ? null : Bytes.utf8(payload),
                 headers,
                 true,
-                new ClaimRequest(ID, "ns/shop", "o-1", place, revision, OptionalLong.empty(), false));
+                new ClaimRequest(ID, "ns/shop", "o-1", place, revision, OptionalLong.empty(), false, null));
     }
 
     private static ClaimedRow row(@Nullable String payload, @Nullable String headers) {
@@ -164,7 +165,7 @@ class ExecutorReplyTest {
     }
 
     private static ErrorDetails roundTrip(ErrorDetails errorDetails) {
-        return ExecutorReply.parseLastError(row(ExecutorReply.formatLastError(errorDetails)));
+        return ExecutorReply.parseLastError(row(RowDecision.formatLastError(errorDetails)));
     }
 
     private static ClaimedRow row(@Nullable String error) {

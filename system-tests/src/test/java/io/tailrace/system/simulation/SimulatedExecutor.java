@@ -7,9 +7,11 @@ import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RetryTime;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.DueRecord;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.reply.ExecutorReply;
 import io.tailrace.operations.upkeep.InFlightRows;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
@@ -223,7 +225,11 @@ final class SimulatedExecutor {
                     head,
                     laterRecords,
                     claim,
-                    table.stampPaused(connection, claim, claim.requireRow().name(), null)
+                    table.stamp(
+                                    connection,
+                                    claim,
+                                    new RowDecision.Pause(claim.requireRow().name(), null),
+                                    false)
                             .orElseThrow());
         }
         char outcome = row.nextOutcome();
@@ -243,7 +249,12 @@ final class SimulatedExecutor {
                     head,
                     laterRecords,
                     claim,
-                    table.stampWaiting(connection, claim, 0, RetryTime.after(Duration.ofMinutes(1)), null)
+                    table.stamp(
+                                    connection,
+                                    claim,
+                                    new RowDecision.Wait(
+                                            0, RetryTime.after(Duration.ofMinutes(1)), null, Outcome.UNAVAILABLE),
+                                    false)
                             .orElseThrow());
         }
         row.failures++;
@@ -251,7 +262,7 @@ final class SimulatedExecutor {
             return markDead(connection, head, claim, 1, outcome == 'R' ? Reason.REJECTED : Reason.RETRIES_EXHAUSTED);
         }
         RetryTime until = RetryTime.after(RETRY.waitAfter(row.failures, 0.5));
-        Stamp stamp = table.stampWaiting(connection, claim, 1, until, ExecutorReply.formatLastError(FAILURE))
+        Stamp stamp = table.stamp(connection, claim, new RowDecision.Wait(1, until, FAILURE, Outcome.FAILED), false)
                 .orElseThrow();
         return commitWaiting(connection, head, laterRecords, claim, stamp);
     }
@@ -272,8 +283,7 @@ final class SimulatedExecutor {
     private Processed markDead(Connection connection, DueRecord head, Claim claim, int attemptsUsed, Reason reason)
             throws SQLException {
         boolean stopsKey = world.application().stopsKey(claim.requireRow().name());
-        Stamp stamp = table.stampDead(
-                        connection, claim, attemptsUsed, reason, ExecutorReply.formatLastError(FAILURE), stopsKey)
+        Stamp stamp = table.stamp(connection, claim, new RowDecision.MarkDead(attemptsUsed, reason, FAILURE), stopsKey)
                 .orElseThrow();
         connection.commit();
         return announceDead(

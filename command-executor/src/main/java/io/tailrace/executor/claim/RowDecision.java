@@ -1,17 +1,15 @@
-package io.tailrace.executor.run;
+package io.tailrace.executor.claim;
 
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
-import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
-import io.tailrace.executor.reply.ExecutorReply;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /** The next action for a claimed row. */
-sealed interface RowDecision {
+public sealed interface RowDecision {
 
     /** The error to record, if any. */
     default @Nullable ErrorDetails errorDetails() {
@@ -23,10 +21,15 @@ sealed interface RowDecision {
         throw new IllegalStateException("bug in the executor: there is no outcome to store in the row for " + this);
     }
 
-    /** The error as the column {@code last_error} stores it. */
-    default @Nullable String lastError() {
-        ErrorDetails errorDetails = errorDetails();
-        return errorDetails == null ? null : ExecutorReply.formatLastError(errorDetails);
+    /** Formats a failure for the {@code last_error} column. */
+    static String formatLastError(ErrorDetails errorDetails) {
+        String head = errorDetails.message().isEmpty()
+                ? errorDetails.errorClass()
+                : errorDetails.errorClass() + ": " + errorDetails.message();
+        String text = errorDetails.stack().startsWith(errorDetails.errorClass())
+                ? errorDetails.stack()
+                : errorDetails.stack().isEmpty() ? head : head + "\n" + errorDetails.stack();
+        return ErrorDetails.truncate(text, ErrorDetails.MAX_STACK_BYTES);
     }
 
     /**
@@ -46,6 +49,7 @@ sealed interface RowDecision {
      * Stamp the row as waiting.
      *
      * @param attemptsUsed 0 or 1
+     * @param errorDetails null keeps the previous {@code last_error}
      * @param outcome the metric label
      */
     record Wait(

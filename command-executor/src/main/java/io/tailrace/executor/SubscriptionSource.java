@@ -1,15 +1,8 @@
 package io.tailrace.executor;
 
-import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.HiddenTopicReporter;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.OffsetCheckpoint;
-import io.tailrace.contract.Daemons;
-import io.tailrace.contract.Health;
-import io.tailrace.contract.Health.State;
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.RetentionConfig;
@@ -22,37 +15,30 @@ import io.tailrace.executor.SubscriptionPatterns.Role;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.EventDecoder;
 import io.tailrace.executor.consumer.ExecutorConsumer;
+import io.tailrace.executor.consumer.RetryLoop;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
-import io.tailrace.executor.handler.Handlers;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicListing;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Consumes and handles the events of one subscription. It has its own workers, connections and consumer group, so it
- * cannot delay commands or other subscriptions. Thread-safe; single use.
- */
-final class SubscriptionExecutor implements AutoCloseable {
+/** Finds the topics of one subscription, initializes their offsets, and has its workers read them. One thread calls it. */
+final class SubscriptionSource implements ChannelWorkers.RowSource {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SubscriptionExecutor.class);
+    private static final Logger LOG = LoggerFactory.getLogger(SubscriptionSource.class);
 
     private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(3);
-
-    private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
 
     private final TailraceConfig config;
     private final Supplier<RoutesConfig> routes;
@@ -60,10 +46,7 @@ final class SubscriptionExecutor implements AutoCloseable {
     private final Clock clock;
     private final ChannelWorkers workers;
     private final String redeliveryTopic;
-    private final CountDownLatch stopping = new CountDownLatch(1);
     private final HiddenTopicReporter hidden = new HiddenTopicReporter();
-
-    private volatile Health ownHealth = new Health(State.STARTING, "");
 
     /** The topics being consumed, including the redelivery topic. */
     private volatile List<String> topics = List.of();
@@ -71,102 +54,49 @@ final class SubscriptionExecutor implements AutoCloseable {
     /** The hash of each routed topic's id; set before the topic is consumed. */
     private final Map<String, String> topicIdHashes = new ConcurrentHashMap<>();
 
-    /** Whether all topics that existed at startup have offsets. Used only by the discovery thread. */
+    /** Whether all topics that existed at startup have offsets. */
     private boolean started;
 
     private final SubscriptionPatterns patterns;
 
     /** @param routes supplies the current routes, which a reload may change */
-    SubscriptionExecutor(
+    SubscriptionSource(
             TailraceConfig config,
             Supplier<RoutesConfig> routes,
             SubscriptionConfig subscription,
-            MeterRegistry registry,
+            ChannelWorkers workers,
             Clock clock) {
-        this.config = config.with(toExecutorConfig(config.executor(), subscription));
+        this.config = config;
         this.routes = routes;
         this.patterns = new SubscriptionPatterns(config, subscription);
         this.subscription = subscription;
         this.clock = clock;
-        this.workers = new ChannelWorkers(this.config, subscription.name(), registry);
+        this.workers = workers;
         this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
     }
 
-    private static ExecutorConfig toExecutorConfig(ExecutorConfig common, SubscriptionConfig subscription) {
-        return new ExecutorConfig(
+    /** Returns the configuration of a subscription's workers. */
+    static TailraceConfig configOf(TailraceConfig config, SubscriptionConfig subscription) {
+        return config.with(new ExecutorConfig(
                         subscription.workers(),
                         subscription.retry(),
                         Map.of(),
-                        common.handlerTimeout(),
+                        config.executor().handlerTimeout(),
                         subscription.missing().onMissingHandler(),
-                        common.stopTimeout(),
+                        config.executor().stopTimeout(),
                         subscription.missing().switchedOff())
-                .with(DeadLetterPolicy.of(subscription.onDeadLetter()));
-    }
-
-    /** @throws StartRefused if the database does not meet the executor's requirements */
-    void open(Handlers handlers) {
-        workers.open(handlers, null, clock);
-    }
-
-    /** Starts discovering and consuming the subscription's topics in the background. */
-    void startConsuming() {
-        Daemons.start("tailrace-subscription-" + subscription.name(), this::runDiscoveryLoop);
-    }
-
-    Health health() {
-        Health own = ownHealth;
-        Health health = own.isReady() ? workers.health() : own;
-        return health.isReady()
-                ? health
-                : new Health(health.state(), "subscription %s: %s".formatted(subscription.name(), health.detail()));
-    }
-
-    @Override
-    public void close() {
-        // Under the lock, so that no consumer starts after the workers have closed.
-        synchronized (this) {
-            stopping.countDown();
-        }
-        workers.close();
+                .with(DeadLetterPolicy.of(subscription.onDeadLetter())));
     }
 
     /** Polls for new topics, because a routed topic is created only with its first event. */
-    private void runDiscoveryLoop() {
-        try (Admin admin = KafkaClients.admin(config.kafka())) {
-            Duration wait = Duration.ZERO;
-            while (!stopping.await(wait.toMillis(), TimeUnit.MILLISECONDS)) {
-                wait = tryRefresh(admin) ? DISCOVERY_INTERVAL : RETRY_BACKOFF;
-            }
-        } catch (StartRefused refused) {
-            LOG.error(
-                    "Subscription {} is stopped until the executor restarts: {}",
-                    subscription.name(),
-                    refused.getMessage());
-            ownHealth = new Health(State.FAILED, String.valueOf(refused.getMessage()));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (RuntimeException bug) {
-            LOG.error("Unexpected error in subscription {}; restart the executor", subscription.name(), bug);
-            ownHealth = new Health(State.FAILED, bug.toString());
+    @Override
+    public Optional<Duration> refresh(Admin admin) {
+        patterns.compareWithMembers(admin);
+        refreshTopics(admin);
+        if (started && patterns.role() != Role.AWAIT_HANDOVER) {
+            workers.markReady();
         }
-    }
-
-    private boolean tryRefresh(Admin admin) {
-        try {
-            patterns.compareWithMembers(admin);
-            refreshTopics(admin);
-            if (started && patterns.role() != Role.AWAIT_HANDOVER) {
-                ownHealth = Health.ready();
-            }
-            return started;
-        } catch (KafkaException e) {
-            LOG.debug("Failed to refresh the topics of {}; will retry", subscription.name(), e);
-            if (!started) {
-                ownHealth = new Health(State.WAITING, KafkaErrors.describe(e, config.kafka()));
-            }
-            return false;
-        }
+        return Optional.of(started ? DISCOVERY_INTERVAL : RetryLoop.BACKOFF);
     }
 
     private void refreshTopics(Admin admin) {
@@ -215,7 +145,7 @@ final class SubscriptionExecutor implements AutoCloseable {
         return SubscribedTopics.of(events, routes.get(), config.topicNames(), config.subscriptionNames());
     }
 
-    private synchronized SubscriptionOffsets offsets(Admin admin) {
+    private SubscriptionOffsets offsets(Admin admin) {
         String group = patterns.group();
         ExecutorConsumer reader = workers.startedConsumer();
         return new SubscriptionOffsets(
@@ -257,17 +187,14 @@ final class SubscriptionExecutor implements AutoCloseable {
                 clock.millis() - retention.inbox().multipliedBy(9).dividedBy(10).toMillis());
     }
 
-    private synchronized void consume(List<String> initialized) {
+    private void consume(List<String> initialized) {
         topics = List.copyOf(initialized);
-        if (workers.startedConsumer() == null && stopping.getCount() > 0) {
-            Supplier<List<String>> toRead = () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics;
-            EventDecoder decoder = new EventDecoder(
-                    subscription,
-                    config.topicNames(),
-                    config.ceSource(),
-                    config.topics().partitions());
-            workers.consume(
-                    new ConsumerSpec(patterns.group(), toRead, decoder, topicIdHashes, patterns.clientIdSuffix()));
-        }
+        Supplier<List<String>> toRead = () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics;
+        EventDecoder decoder = new EventDecoder(
+                subscription,
+                config.topicNames(),
+                config.ceSource(),
+                config.topics().partitions());
+        workers.consume(new ConsumerSpec(patterns.group(), toRead, decoder, topicIdHashes, patterns.clientIdSuffix()));
     }
 }

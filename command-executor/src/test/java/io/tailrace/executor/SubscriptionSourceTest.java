@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.junit.jupiter.api.Test;
 
-class SubscriptionExecutorTest {
+class SubscriptionSourceTest {
 
     private static final Duration WEEK = Duration.ofDays(7);
 
@@ -19,7 +19,7 @@ class SubscriptionExecutorTest {
     }
 
     private static OffsetSpec firstRecord(Duration done, Duration dead) {
-        return SubscriptionExecutor.oldestDeduplicatedOffset(
+        return SubscriptionSource.oldestDeduplicatedOffset(
                 new RetentionConfig(done, dead, Duration.ofHours(6)), Clock.systemUTC());
     }
 }
