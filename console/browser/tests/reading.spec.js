@@ -26,6 +26,19 @@ async function everyPage() {
 const brightness = (page) =>
   page.locator('body').evaluate((body) => Math.max(...getComputedStyle(body).backgroundColor.match(/\d+/g).slice(0, 3)));
 
+test('only dead letters that stop a key can be skipped', async ({page}) => {
+  for (const address of ['dead-letters', 'letters?name=ledger.post']) {
+    await open(page, address);
+    await expect(link(rows(page, 'ledger.post'), 'Skip…')).toBeVisible();
+  }
+  for (const address of ['dead-letters', 'letters?channel=commands&name=crm.sync']) {
+    await open(page, address);
+    await expect(rows(page, 'crm.sync').first()).toBeVisible();
+    await expect(link(rows(page, 'crm.sync'), 'Skip…')).toHaveCount(0);
+  }
+  await expect(link(page, 'Skip all…')).toHaveCount(0);
+});
+
 test('markup, 4-byte characters and 19-digit numbers stay as they were written', async ({page}) => {
   const injected = page.locator('main img, main script, main b');
   await open(page, 'dead-letters');

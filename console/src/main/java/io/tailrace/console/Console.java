@@ -78,10 +78,10 @@ public final class Console implements AutoCloseable {
     private void register(Routes routes) {
         new CommandPages(backend).register(routes);
         new NamesPage(backend).register(routes);
-        DeadLetterPages.register(routes, backend);
         ReplayPages.register(routes, backend, options.readOnly());
         LogPage.register(routes, backend);
         RowPages rows = RowPages.register(routes, backend);
+        DeadLetterPages.register(routes, backend, rows);
         new FlowPage(backend, rows).register(routes);
     }
 

@@ -12,25 +12,39 @@ import java.util.UUID;
 
 /**
  * Runs an operator's SQL statements on a source database. Each call opens its own connection, with auto-commit and
- * timeouts.
+ * timeouts, unless the instance is from {@link ConsoleConnections}.
  */
 public final class OperatorDatabase {
 
     private final SourceConfig source;
-    private final SessionPurpose purpose;
+    private final Connector connector;
 
-    public OperatorDatabase(SourceConfig source) {
-        this(source, SessionPurpose.OPERATOR);
+    /** Lends a connection with auto-commit. */
+    interface Connector {
+        <T> T use(SqlCallback<T> work) throws SQLException;
     }
 
-    private OperatorDatabase(SourceConfig source, SessionPurpose purpose) {
+    private record NewConnection(Sessions sessions) implements Connector {
+        @Override
+        public <T> T use(SqlCallback<T> work) throws SQLException {
+            try (Connection connection = sessions.open()) {
+                return work.apply(connection);
+            }
+        }
+    }
+
+    public OperatorDatabase(SourceConfig source) {
+        this(source, new NewConnection(Sessions.of(source, SessionPurpose.OPERATOR)));
+    }
+
+    OperatorDatabase(SourceConfig source, Connector connector) {
         this.source = source;
-        this.purpose = purpose;
+        this.connector = connector;
     }
 
     /** Returns an instance for repeated reads. Its statements time out after 2 s and use no parallel workers. */
     public static OperatorDatabase forConsole(SourceConfig source) {
-        return new OperatorDatabase(source, SessionPurpose.CONSOLE);
+        return new OperatorDatabase(source, new NewConnection(Sessions.of(source, SessionPurpose.CONSOLE)));
     }
 
     public interface SqlCallback<T> {
@@ -42,13 +56,15 @@ public final class OperatorDatabase {
      * @throws OperationFailedException if a statement fails; the message names the database
      */
     public <T> T call(String operation, SqlCallback<T> callback) {
-        try (Connection connection = Sessions.of(source, purpose).open()) {
-            T result = callback.apply(connection);
-            if (!connection.getAutoCommit()) {
-                // A pooler discards a server connection that is left in a transaction.
-                connection.rollback();
-            }
-            return result;
+        try {
+            return connector.use(connection -> {
+                T result = callback.apply(connection);
+                if (!connection.getAutoCommit()) {
+                    // A pooler discards a server connection that is left in a transaction.
+                    connection.rollback();
+                }
+                return result;
+            });
         } catch (SQLException e) {
             throw new OperationFailedException(
                     "%s in %s at %s:%d failed".formatted(operation, source.database(), source.host(), source.port()),

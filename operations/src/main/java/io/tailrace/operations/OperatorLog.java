@@ -65,9 +65,10 @@ public final class OperatorLog {
         /** Whether the entry is in the window and has the text in some field, in any case. */
         public boolean matches(TimeWindow window, String text) {
             return window.contains(at)
-                    && String.join("\n", who, action, target, result, why)
-                            .toLowerCase(Locale.ROOT)
-                            .contains(text.toLowerCase(Locale.ROOT));
+                    && (text.isEmpty()
+                            || String.join("\n", who, action, target, result, why)
+                                    .toLowerCase(Locale.ROOT)
+                                    .contains(text.toLowerCase(Locale.ROOT)));
         }
     }
 

@@ -3,14 +3,19 @@ package io.tailrace.console.data;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.ConsoleConnections;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.command.PendingCommands.Scan;
 import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.status.KafkaWatch;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -32,6 +37,8 @@ public final class Backend implements AutoCloseable {
     private final boolean showPayloads;
     private final Clock clock;
     private final DeadLetterAdmin deadLetters;
+    private final KafkaWatch watch;
+    private final ConsoleConnections connections = new ConsoleConnections();
     private final ExecutorService kafka = workers(KAFKA_THREADS);
     private final ExecutorService scans = workers(1);
     private final Map<String, ExecutorService> databases = new HashMap<>();
@@ -42,6 +49,7 @@ public final class Backend implements AutoCloseable {
         this.config = config;
         this.showPayloads = showPayloads;
         this.clock = clock;
+        this.watch = new KafkaWatch(config, clock);
         // The console may share its heap with an application.
         this.deadLetters = new DeadLetterAdmin(config, Runtime.getRuntime().maxMemory() / 4);
     }
@@ -62,19 +70,44 @@ public final class Backend implements AutoCloseable {
         return deadLetters;
     }
 
+    /** For reads only. */
+    public OperatorDatabase database(SourceConfig source) {
+        return connections.database(source);
+    }
+
+    public KafkaWatch watch() {
+        return watch;
+    }
+
     /** All dead letters of a configured channel in replay order, without payloads. */
     public Snapshot<DeadLetterCatalog> letters(String channel) {
         if (!config.channels().contains(channel)) {
             throw new IllegalArgumentException(
                     "There is no channel '" + channel + "'. Choose one of " + config.channels() + ".");
         }
-        return fromKafka(List.of("letters", channel), () -> deadLetters.catalog(channel));
+        return fromTopic(
+                config.topicNames().deadLetters(channel),
+                List.of("letters", channel),
+                () -> deadLetters.catalog(channel));
     }
 
     /** @param key names the read and all its arguments; equal keys share a snapshot */
-    public synchronized <T> Snapshot<T> fromDatabase(SourceConfig source, List<?> key, Supplier<T> read) {
-        ExecutorService worker = databases.computeIfAbsent(source.name(), any -> workers(1));
-        return snapshot(List.of(source.name(), key), read, Snapshot.Pace.DATABASE, worker);
+    public <T> Snapshot<T> fromDatabase(SourceConfig source, List<?> key, Supplier<T> read) {
+        return snapshot(
+                List.of(source.name(), key), () -> new Snapshot<>(read, Snapshot.Pace.DATABASE, worker(source), clock));
+    }
+
+    /** Like {@link #fromDatabase}, for a scan of the command table. */
+    public <T> Snapshot<Scan<T>> fromCommandTable(SourceConfig source, List<?> key, Supplier<Scan<T>> read) {
+        return snapshot(
+                List.of(source.name(), key),
+                () -> new Snapshot<>(
+                        read, Snapshot.Pace.TABLE_SCAN, scan -> Optional.of(scan.duration()), worker(source), clock));
+    }
+
+    /** Like {@link #fromKafka}, for a result that changes only when the topic has a new record. */
+    public <T> Snapshot<T> fromTopic(String topic, List<?> key, Supplier<T> read) {
+        return fromKafka(key, watch.onChange(topic, read, any -> true));
     }
 
     /** @param key names the read and all its arguments; equal keys share a snapshot */
@@ -83,12 +116,12 @@ public final class Backend implements AutoCloseable {
     }
 
     public <T> Snapshot<T> fromKafka(List<?> key, Snapshot.Pace pace, Supplier<T> read) {
-        return snapshot(key, read, pace, kafka);
+        return snapshot(key, () -> new Snapshot<>(read, pace, kafka, clock));
     }
 
     /** For long reads. They run one at a time, and delay no other page. */
     public <T> Snapshot<T> fromScan(List<?> key, Snapshot.Pace pace, Supplier<T> read) {
-        return snapshot(key, read, pace, scans);
+        return snapshot(key, () -> new Snapshot<>(read, pace, scans, clock));
     }
 
     /** Makes pages read again, so that they show the effect of an action. */
@@ -109,12 +142,18 @@ public final class Backend implements AutoCloseable {
             scans.shutdownNow();
             databases.values().forEach(ExecutorService::shutdownNow);
         }
+        watch.close();
+        connections.close();
         actions.forEach(Runnable::run);
     }
 
+    private synchronized Executor worker(SourceConfig source) {
+        return databases.computeIfAbsent(source.name(), any -> workers(1));
+    }
+
     @SuppressWarnings("unchecked") // A key names its read, and so its type.
-    private synchronized <T> Snapshot<T> snapshot(List<?> key, Supplier<T> read, Snapshot.Pace pace, Executor worker) {
-        Snapshot<?> found = snapshots.computeIfAbsent(key, any -> new Snapshot<>(read, pace, worker, clock));
+    private synchronized <T> Snapshot<T> snapshot(List<?> key, Supplier<Snapshot<T>> create) {
+        Snapshot<?> found = snapshots.computeIfAbsent(key, any -> create.get());
         if (snapshots.size() > MAX_SNAPSHOTS) {
             snapshots.remove(snapshots.keySet().iterator().next());
         }

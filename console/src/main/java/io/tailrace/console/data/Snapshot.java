@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
@@ -37,9 +38,12 @@ public final class Snapshot<T> {
         /** Keeps one connection busy for at most 1 % of the time. */
         public static final Pace DATABASE = new Pace(Duration.ofSeconds(5), 100, Duration.ofMinutes(5));
 
-        public static final Pace KAFKA = new Pace(Duration.ofSeconds(5), 50, Duration.ofSeconds(30));
+        /** For a scan of the command table, which takes up to 3 s: at most 0.5 % of the time. */
+        public static final Pace TABLE_SCAN = new Pace(Duration.ofSeconds(5), 200, Duration.ofMinutes(10));
 
-        private Duration after(Duration read) {
+        public static final Pace KAFKA = new Pace(Duration.ofSeconds(5), 100, Duration.ofSeconds(30));
+
+        public Duration after(Duration read) {
             return Collections.min(List.of(max, Collections.max(List.of(min, read.multipliedBy(factor)))));
         }
     }
@@ -48,6 +52,7 @@ public final class Snapshot<T> {
 
     private final Supplier<T> read;
     private final Pace pace;
+    private final Function<T, Optional<Duration>> measuredDuration;
     private final Executor worker;
     private final Clock clock;
 
@@ -57,7 +62,18 @@ public final class Snapshot<T> {
     private long invalidations;
 
     Snapshot(Supplier<T> read, Pace pace, Executor worker, Clock clock) {
+        this(read, pace, any -> Optional.empty(), worker, clock);
+    }
+
+    /** @param measuredDuration for a read that times its own work; the pace then applies from the first read on */
+    Snapshot(
+            Supplier<T> read,
+            Pace pace,
+            Function<T, Optional<Duration>> measuredDuration,
+            Executor worker,
+            Clock clock) {
         this.read = read;
+        this.measuredDuration = measuredDuration;
         this.pace = pace;
         this.worker = worker;
         this.clock = clock;
@@ -111,7 +127,9 @@ public final class Snapshot<T> {
         boolean isOutdated = seen != invalidations;
         if (value.isPresent()) {
             // The first read also loads classes and fills indexes, so its duration says little.
-            expiresAt = now.plus(state.value().isEmpty() ? pace.min() : delay);
+            Duration usual = state.value().isEmpty() ? pace.min() : delay;
+            expiresAt =
+                    now.plus(value.flatMap(measuredDuration).map(pace::after).orElse(usual));
             state = new State<>(value, Optional.of(start), Optional.empty(), isOutdated);
         } else {
             expiresAt = now.plus(Collections.min(List.of(delay, MAX_ERROR_DELAY)));

@@ -73,8 +73,10 @@ public final class CommandPages {
     }
 
     static Snapshot<Scan<NameCounts>> counts(Backend backend, SourceConfig source) {
-        return backend.fromDatabase(
-                source, List.of("command names"), new PendingCommands(source, SCAN_LIMIT)::countByName);
+        return backend.fromCommandTable(
+                source,
+                List.of("command names"),
+                new PendingCommands(source, backend.database(source), SCAN_LIMIT)::countByName);
     }
 
     static DomContent nameLink(SourceChoice source, String name) {
@@ -132,10 +134,11 @@ public final class CommandPages {
         String name = request.required("name");
         Optional<String> key = request.parameter("key");
         Optional<State> state = request.parameter("state").map(State::of);
-        Snapshot<Scan<Pending>> rows = backend.fromDatabase(
+        Snapshot<Scan<Pending>> rows = backend.fromCommandTable(
                 source.config(),
                 List.of("commands", name, key, state),
-                () -> new PendingCommands(source.config(), SCAN_LIMIT).list(name, key, state));
+                () -> new PendingCommands(source.config(), backend.database(source.config()), SCAN_LIMIT)
+                        .list(name, key, state));
         List<String> command = source.command("commands", "list", "--status", "pending", "--name=" + name);
         key.ifPresent(value -> command.add("--key=" + value));
         DomContent states = select(option("any").withValue(""))

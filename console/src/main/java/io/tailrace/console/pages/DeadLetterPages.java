@@ -27,19 +27,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** The dead letters of all channels, grouped by cause and one by one. */
 public final class DeadLetterPages {
 
     private final Backend backend;
+    private final RowPages rows;
 
-    private DeadLetterPages(Backend backend) {
+    private DeadLetterPages(Backend backend, RowPages rows) {
+        this.rows = rows;
         this.backend = backend;
     }
 
-    public static void register(Routes routes, Backend backend) {
-        DeadLetterPages pages = new DeadLetterPages(backend);
+    public static void register(Routes routes, Backend backend, RowPages rows) {
+        DeadLetterPages pages = new DeadLetterPages(backend, rows);
         routes.page("dead-letters", pages::groups);
         routes.page("letters", pages::letters);
         LetterAction.register(routes, backend);
@@ -49,19 +52,25 @@ public final class DeadLetterPages {
         LetterSelection selection = LetterSelection.read(backend, visit);
         LetterQuery query = selection.query();
         List<Group> groups = selection.groups();
+        SkipOffer skip = new SkipOffer(rows, backend.config().sources(), visit, selection);
         int count = groups.stream().mapToInt(Group::count).sum();
         return Page.live(
                 "Dead letters",
                 query.command("dlq", "groups"),
                 filters(visit.request(), query),
-                summary(visit, selection, count, Ui.link("Show as a list", "letters", query.parameters())),
-                groupTable(visit, selection, groups, group -> actions(visit, group)));
+                summary(visit, selection, skip, count, Ui.link("Show as a list", "letters", query.parameters())),
+                groupTable(
+                        visit,
+                        selection,
+                        groups,
+                        group -> actions(visit, query.narrowedTo(group), () -> skip.covers(group))));
     }
 
     private Page letters(Visit visit) {
         LetterSelection selection = LetterSelection.read(backend, visit);
         LetterQuery query = selection.query();
         List<DeadLetter> letters = selection.letters();
+        SkipOffer skip = new SkipOffer(rows, backend.config().sources(), visit, selection);
         return Page.live(
                 "List of dead letters",
                 query.command("dlq", "list"),
@@ -69,6 +78,7 @@ public final class DeadLetterPages {
                 summary(
                         visit,
                         selection,
+                        skip,
                         letters.size(),
                         Ui.link("Group by cause", "dead-letters", query.parameters())),
                 Paging.show(
@@ -87,12 +97,12 @@ public final class DeadLetterPages {
                                                 Ui.time(letter.lastFailure()),
                                                 div("attempts: " + letter.attempts())
                                                         .withClass("muted")),
-                                        actions(visit, LetterQuery.of(letter))),
+                                        actions(visit, LetterQuery.of(letter), () -> skip.covers(letter))),
                                 selection.emptyMessage())));
     }
 
     static DomContent groupTable(
-            Visit visit, LetterSelection selection, List<Group> groups, Function<LetterQuery, DomContent> actions) {
+            Visit visit, LetterSelection selection, List<Group> groups, Function<Group, DomContent> actions) {
         return Paging.show(
                 visit.request(),
                 groups,
@@ -109,7 +119,7 @@ public final class DeadLetterPages {
                                     name(group.latest()),
                                     cause(group.latest()),
                                     failures(group),
-                                    actions.apply(members));
+                                    actions.apply(group));
                         },
                         selection.emptyMessage()));
     }
@@ -156,25 +166,28 @@ public final class DeadLetterPages {
     }
 
     /** Offers actions on the whole selection if it has one channel, as a replay does. */
-    private static DomContent summary(Visit visit, LetterSelection selection, int count, DomContent otherView) {
+    private static DomContent summary(
+            Visit visit, LetterSelection selection, SkipOffer skip, int count, DomContent otherView) {
         LetterQuery query = selection.query();
         return div().condWith(
                         count > 0,
                         p(span(selection.describeCount(count) + "."), otherView)
                                 .withClass("actions")
-                                .condWith(query.get("channel").isPresent(), buttons(visit, query, " all…")));
+                                .with(query.get("channel").stream()
+                                        .map(channel ->
+                                                buttons(visit, query, " all…", () -> skip.coversSomeOf(channel)))));
     }
 
-    private static DomContent actions(Visit visit, LetterQuery query) {
-        return div(buttons(visit, query, "…")).withClass("actions");
+    private static DomContent actions(Visit visit, LetterQuery query, BooleanSupplier canSkip) {
+        return div(buttons(visit, query, "…", canSkip)).withClass("actions");
     }
 
-    private static DomContent buttons(Visit visit, LetterQuery query, String suffix) {
+    private static DomContent buttons(Visit visit, LetterQuery query, String suffix, BooleanSupplier canSkip) {
         return visit.readOnly()
                 ? button("Preview replay", query, "replay")
                 : each(
                         a("Replay" + suffix).withHref(query.address("replay")).withClasses("button", "primary"),
-                        button("Skip" + suffix, query, "skip"),
+                        canSkip.getAsBoolean() ? button("Skip" + suffix, query, "skip") : text(""),
                         button("Discard" + suffix, query, "discard"));
     }
 

@@ -20,14 +20,12 @@ import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.command.PendingCommands.NameCounts;
 import io.tailrace.operations.command.PendingCommands.Scan;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.status.FlowReport;
 import io.tailrace.operations.status.FlowReport.Stage;
@@ -48,7 +46,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
@@ -71,30 +68,11 @@ public final class FlowPage {
     private final Chart lateness = new Chart(
             "Lateness of commands",
             FlowPage::seconds,
-            Snapshot.Pace.DATABASE.max().plusMinutes(1));
+            Snapshot.Pace.TABLE_SCAN.max().plusMinutes(1));
     private final AtomicReference<Optional<KafkaProgress>> previous = new AtomicReference<>(Optional.empty());
-    private final Map<String, Causes> causes = new ConcurrentHashMap<>();
 
     /** @param rates by stage name; empty without a recent earlier sample */
     private record Sample(KafkaProgress progress, Map<String, Double> rates) {}
-
-    /** The largest groups of a catalog. Viewers share them, because grouping reads every dead letter. */
-    private static final class Causes {
-        private final DeadLetterCatalog catalog;
-        private final List<Group> largest;
-
-        Causes(DeadLetterCatalog catalog) {
-            this.catalog = catalog;
-            this.largest = catalog.groups(DeadLetterFilter.ALL).stream()
-                    .limit(MAX_CAUSES)
-                    .toList();
-        }
-
-        @SuppressWarnings("ReferenceEquality") // Comparing the contents would read every dead letter too.
-        boolean isOf(DeadLetterCatalog other) {
-            return catalog == other;
-        }
-    }
 
     public FlowPage(Backend backend, RowPages rows) {
         this.rows = rows;
@@ -114,9 +92,7 @@ public final class FlowPage {
         Map<String, Optional<SlotState>> slots = new HashMap<>();
         for (TailraceConfig one : config.eachSource()) {
             Snapshot<Optional<SlotState>> slot = backend.fromDatabase(
-                    one.source(),
-                    List.of("slot"),
-                    () -> StatusCollector.slot(one, OperatorDatabase.forConsole(one.source())));
+                    one.source(), List.of("slot"), () -> StatusCollector.slot(one, backend.database(one.source())));
             current(visit, slot).ifPresent(found -> slots.put(one.source().name(), found));
         }
         Optional<Sample> sample = current(visit, kafka).filter(last -> isRecent(last.progress(), now));
@@ -160,7 +136,7 @@ public final class FlowPage {
     }
 
     private Sample sample() {
-        KafkaProgress progress = KafkaProgress.read(config, backend.clock());
+        KafkaProgress progress = backend.watch().progress();
         Map<String, Double> rates = new LinkedHashMap<>();
         previous.getAndSet(Optional.of(progress))
                 .filter(earlier -> isRecent(earlier, progress.at()))
@@ -266,9 +242,8 @@ public final class FlowPage {
     private void addDeadLetters(Visit visit, String channel, List<DomContent> findings) {
         visit.read(backend.letters(channel)).filter(all -> !all.isEmpty()).ifPresent(all -> {
             int count = all.size();
-            List<Group> groups = causes.compute(
-                            channel, (any, last) -> last != null && last.isOf(all) ? last : new Causes(all))
-                    .largest;
+            List<Group> groups =
+                    all.groups(DeadLetterFilter.ALL).stream().limit(MAX_CAUSES).toList();
             String label = Ui.count(count) + (count == 1 ? " dead letter in " : " dead letters in ") + channel;
             findings.add(Ui.notice(
                     Tone.BAD,

@@ -75,7 +75,11 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
                 Ui.notice(Ui.Tone.WARN, text(effect)),
                 letters.size() == 1 ? p(text("Row "), Ui.rowLink(letters.get(0).rowId())) : text(""),
                 DeadLetterPages.groupTable(
-                        visit, selection, groups, group -> DeadLetterPages.button("Show", group, "letters")),
+                        visit,
+                        selection,
+                        groups,
+                        group ->
+                                DeadLetterPages.button("Show", selection.query().narrowedTo(group), "letters")),
                 h2(visit.readOnly() ? "This console is read-only" : "Confirm"),
                 visit.action(
                         verb,

@@ -54,7 +54,7 @@ public final class LogPage {
                         Ui.field(request, "Since (2h, 2030-01-01)", "since"),
                         Ui.field(request, "Until", "until")),
                 visit.show(
-                        backend.fromKafka(List.of("log"), log::latest),
+                        backend.fromTopic(backend.config().topicNames().operations(), List.of("log"), log::latest),
                         entries -> Paging.show(
                                 request,
                                 entries.stream()

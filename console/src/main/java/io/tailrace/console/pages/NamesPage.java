@@ -71,8 +71,11 @@ public final class NamesPage {
                 source,
                 List.of("pauses"),
                 () -> FlowReport.executorChannels(backend.config()).stream()
-                        .flatMap(channel -> admin(source, channel).listForConsole(Ui.MAX_COUNT + 1).stream()
-                                .map(pause -> new PausedName(channel, pause)))
+                        .flatMap(channel ->
+                                admin(source, channel)
+                                        .listForConsole(backend.database(source), Ui.MAX_COUNT + 1)
+                                        .stream()
+                                        .map(pause -> new PausedName(channel, pause)))
                         .toList());
     }
 

@@ -177,7 +177,13 @@ public final class ReplayPages {
     }
 
     private Page replays(Visit visit) {
-        Snapshot<List<ReplayJob>> snapshot = backend.fromKafka(List.of("replays"), PROGRESS, jobs::list);
+        // A running job counts as interrupted when it writes nothing.
+        Supplier<List<ReplayJob>> read = backend.watch()
+                .onChange(
+                        backend.config().topicNames().operations(),
+                        jobs::list,
+                        all -> all.stream().noneMatch(job -> job.state() == ReplayJob.State.RUNNING));
+        Snapshot<List<ReplayJob>> snapshot = backend.fromKafka(List.of("replays"), PROGRESS, read);
         Optional<String> id = visit.request().parameter("id");
         DomContent content = visit.show(
                 snapshot,

@@ -45,7 +45,7 @@ public final class RowPages {
 
     private RowPages(Backend backend) {
         this.backend = backend;
-        this.tracer = new RowTracer(backend.config(), backend.deadLetters());
+        this.tracer = new RowTracer(backend.config(), backend.deadLetters(), backend::database);
     }
 
     public static RowPages register(Routes routes, Backend backend) {
@@ -60,7 +60,7 @@ public final class RowPages {
     }
 
     Snapshot<WaitingKey.Listing> eventKeys(Optional<String> key) {
-        return backend.fromKafka(List.of("keys", key), () -> tracer.eventKeys(key));
+        return backend.fromTopic(tracer.eventKeysTopic(), List.of("keys", key), () -> tracer.eventKeys(key));
     }
 
     private Page row(Visit visit) {

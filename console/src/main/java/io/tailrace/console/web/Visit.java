@@ -21,7 +21,7 @@ import java.util.function.Function;
 public final class Visit {
 
     /** How long a page waits for all its data together. It then shows what it has. */
-    private static final Duration MAX_WAIT = Duration.ofMillis(150);
+    private static final Duration MAX_WAIT = Duration.ofMillis(100);
 
     private final long deadlineNanos = System.nanoTime() + MAX_WAIT.toNanos();
     private final Request request;
@@ -49,6 +49,12 @@ public final class Visit {
         Snapshot.State<T> state = snapshot.get(deadlineNanos);
         states.add(state);
         return state.value();
+    }
+
+    /** For data that the page can do without: empty after a failed read, and the layout shows neither age nor error. */
+    public <T> Optional<T> tryRead(Snapshot<T> snapshot) {
+        Snapshot.State<T> state = snapshot.get(deadlineNanos);
+        return state.value().filter(any -> state.error().isEmpty());
     }
 
     /** Renders the last value, or a placeholder. */

@@ -17,7 +17,7 @@ class SnapshotTest {
     private final Queue<Runnable> queued = new ArrayDeque<>();
     private int reads;
     private Runnable duringRead = () -> {};
-    private final Snapshot<Integer> snapshot = new Snapshot<>(this::read, Snapshot.Pace.DATABASE, queued::add, clock);
+    private Snapshot<Integer> snapshot = new Snapshot<>(this::read, Snapshot.Pace.DATABASE, queued::add, clock);
 
     @Test
     void viewersShareOneReadAndNothingIsReadWithoutThem() {
@@ -39,6 +39,16 @@ class SnapshotTest {
 
         assertThat(lookAfter(99).value()).contains(2);
         assertThat(lookAfter(1).value()).contains(3);
+    }
+
+    @Test
+    void measuredDurationAppliesFromTheFirstRead() {
+        snapshot = new Snapshot<>(
+                this::read, Snapshot.Pace.TABLE_SCAN, any -> Optional.of(Duration.ofSeconds(2)), queued::add, clock);
+        lookAfter(0);
+
+        assertThat(lookAfter(399).value()).contains(1);
+        assertThat(lookAfter(1).value()).contains(2);
     }
 
     @Test

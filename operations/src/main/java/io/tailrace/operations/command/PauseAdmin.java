@@ -65,10 +65,10 @@ public final class PauseAdmin {
         return list(new OperatorDatabase(source), "");
     }
 
-    /** Like {@link #list()}, with the console's statement timeout. Counts at most {@code maxRows} for each pause. */
-    public List<Pause> listForConsole(int maxRows) {
+    /** Like {@link #list()}, on the console's connection. Counts at most {@code maxRows} for each pause. */
+    public List<Pause> listForConsole(OperatorDatabase reader, int maxRows) {
         // The order makes the planner use the index. With only a limit, it may scan the table for a rare name.
-        return list(OperatorDatabase.forConsole(source), " ORDER BY hold, place LIMIT " + maxRows);
+        return list(reader, " ORDER BY hold, place LIMIT " + maxRows);
     }
 
     private List<Pause> list(OperatorDatabase reader, String limit) {

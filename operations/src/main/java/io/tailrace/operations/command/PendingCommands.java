@@ -53,10 +53,16 @@ public final class PendingCommands {
             WHERE command_name = ? AND (? OR ordering_key = ?) AND (? OR state = ?) ORDER BY due_at, id LIMIT ?""";
 
     private final SourceConfig source;
+    private final OperatorDatabase database;
     private final Duration timeLimit;
 
     /** @param timeLimit a scan starts no further statement after this time */
     public PendingCommands(SourceConfig source, Duration timeLimit) {
+        this(source, OperatorDatabase.forConsole(source), timeLimit);
+    }
+
+    public PendingCommands(SourceConfig source, OperatorDatabase database, Duration timeLimit) {
+        this.database = database;
         this.source = source;
         this.timeLimit = timeLimit;
     }
@@ -82,8 +88,11 @@ public final class PendingCommands {
         }
     }
 
-    /** @param isComplete false if the scan stopped at the time limit or found more than {@link #MAX_NAMES} names */
-    public record Scan<T>(List<T> items, boolean isComplete) {}
+    /**
+     * @param isComplete false if the scan stopped at the time limit or found more than {@link #MAX_NAMES} names
+     * @param duration the time spent reading the table, without the login
+     */
+    public record Scan<T>(List<T> items, boolean isComplete, Duration duration) {}
 
     /** @param lateness how long the oldest due command has been due; zero if none is due */
     public record NameCounts(String name, Map<State, Long> counts, Duration lateness) {
@@ -108,7 +117,9 @@ public final class PendingCommands {
         Map<String, NameCounts> names = new TreeMap<>();
         ranges.items().forEach(range -> names.merge(range.name(), range, NameCounts::plus));
         return new Scan<>(
-                names.values().stream().limit(MAX_NAMES).toList(), ranges.isComplete() && names.size() <= MAX_NAMES);
+                names.values().stream().limit(MAX_NAMES).toList(),
+                ranges.isComplete() && names.size() <= MAX_NAMES,
+                ranges.duration());
     }
 
     /** Returns the {@link #MAX_ROWS} commands of an exact name that are due first. */
@@ -123,23 +134,24 @@ public final class PendingCommands {
         Scan<Pending> ranges =
                 scan(LIST, mapper, name, key.isEmpty(), key.orElse(""), state.isEmpty(), stateText, MAX_ROWS);
         Comparator<Pending> order = Comparator.comparing(Pending::dueAt).thenComparing(Pending::id);
-        return new Scan<>(ranges.items().stream().sorted(order).limit(MAX_ROWS).toList(), ranges.isComplete());
+        return new Scan<>(
+                ranges.items().stream().sorted(order).limit(MAX_ROWS).toList(), ranges.isComplete(), ranges.duration());
     }
 
     private <T> Scan<T> scan(String query, Sql.RowMapper<T> mapper, Object... parameters) {
         String table = source.tables().qualified(source.tables().internalCommand());
-        return OperatorDatabase.forConsole(source).call("reading pending commands", connection -> {
+        return database.call("reading pending commands", connection -> {
             String state = CommandAdmin.stateSql(connection, source.tables());
             long end = Sql.one(connection, PAGES, row -> row.getLong(1), table);
-            long deadline = System.nanoTime() + timeLimit.toNanos();
+            long startNanos = System.nanoTime();
             List<T> found = new ArrayList<>();
             do {
                 long start = Math.max(0, end - PAGES_PER_STATEMENT);
                 String range = RANGE.formatted(state, table, start, end);
                 found.addAll(Sql.list(connection, query.formatted(range), mapper, parameters));
                 end = start;
-            } while (end > 0 && System.nanoTime() - deadline < 0);
-            return new Scan<>(found, end == 0);
+            } while (end > 0 && System.nanoTime() - startNanos < timeLimit.toNanos());
+            return new Scan<>(found, end == 0, Duration.ofNanos(System.nanoTime() - startNanos));
         });
     }
 

@@ -11,13 +11,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.RandomAccess;
+import java.util.function.Supplier;
 
-/** The dead letters of one channel at one time, with their headers parsed for fast filtering and grouping. Immutable. */
+/**
+ * The dead letters of one channel at one time, with their headers parsed for fast filtering and grouping. It remembers
+ * the results of recent filters, because open pages repeat them. Immutable.
+ */
 public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements RandomAccess {
 
-    static final DeadLetterCatalog EMPTY = new DeadLetterCatalog(List.of());
+    static final DeadLetterCatalog EMPTY = new DeadLetterCatalog(List.of(), List.of());
 
+    private static final int MAX_RESULTS = 16;
+
+    private final List<DeadLetter> origin;
     private final List<Entry> entries;
+    private final Map<DeadLetterFilter, List<DeadLetter>> lists = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<DeadLetterFilter, List<Group>> groups = new LinkedHashMap<>(16, 0.75f, true);
 
     private record Cause(String name, String reason, String errorId) {}
 
@@ -56,7 +65,8 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
         }
     }
 
-    private DeadLetterCatalog(List<Entry> entries) {
+    private DeadLetterCatalog(List<DeadLetter> origin, List<Entry> entries) {
+        this.origin = origin;
         this.entries = entries;
     }
 
@@ -71,40 +81,66 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
     }
 
     /** Returns a catalog of the given letters. Only those that this catalog lacks are parsed. */
+    @SuppressWarnings("ReferenceEquality") // Comparing the contents would read every dead letter.
     DeadLetterCatalog updatedTo(List<DeadLetter> letters) {
+        if (letters == origin) {
+            return this;
+        }
         Map<DeadLetter, Entry> known = new IdentityHashMap<>(letters.size());
         entries.forEach(entry -> known.put(entry.letter(), entry));
         Map<ErrorPattern, String> errorIds = new HashMap<>();
         Map<Cause, Cause> causes = new HashMap<>();
-        return new DeadLetterCatalog(letters.stream()
-                .map(each -> known.computeIfAbsent(each, letter -> {
-                    String errorId = errorIds.computeIfAbsent(letter.errorPattern(), ErrorPattern::id);
-                    Cause cause =
-                            causes.computeIfAbsent(new Cause(letter.name(), letter.reason(), errorId), first -> first);
-                    return new Entry(
-                            letter,
-                            cause,
-                            letter.source().intern(),
-                            letter.orderingKey(),
-                            letter.lastFailure(),
-                            letter.searchText());
-                }))
-                .toList());
+        return new DeadLetterCatalog(
+                letters,
+                letters.stream()
+                        .map(each -> known.computeIfAbsent(each, letter -> {
+                            String errorId = errorIds.computeIfAbsent(letter.errorPattern(), ErrorPattern::id);
+                            Cause cause = causes.computeIfAbsent(
+                                    new Cause(letter.name(), letter.reason(), errorId), first -> first);
+                            return new Entry(
+                                    letter,
+                                    cause,
+                                    letter.source().intern(),
+                                    letter.orderingKey(),
+                                    letter.lastFailure(),
+                                    letter.searchText());
+                        }))
+                        .toList());
     }
 
     /** Returns the selected dead letters in replay order, without payloads and stack traces. */
     public List<DeadLetter> list(DeadLetterFilter filter) {
-        return new DeadLetterCatalog(select(filter));
+        return remembered(
+                lists, filter, () -> select(filter).stream().map(Entry::letter).toList());
     }
 
     /** Groups the selected dead letters, largest group first. */
     public List<Group> groups(DeadLetterFilter filter) {
+        return remembered(groups, filter, () -> group(select(filter)));
+    }
+
+    /** Computes outside the lock, so that one search delays no other page. */
+    private <T> T remembered(Map<DeadLetterFilter, T> results, DeadLetterFilter filter, Supplier<T> compute) {
+        synchronized (this) {
+            T known = results.get(filter);
+            if (known != null) {
+                return known;
+            }
+        }
+        T result = compute.get();
+        synchronized (this) {
+            results.put(filter, result);
+            if (results.size() > MAX_RESULTS) {
+                results.remove(results.keySet().iterator().next());
+            }
+        }
+        return result;
+    }
+
+    private static List<Group> group(List<Entry> selected) {
         Map<Cause, Group> groups = new LinkedHashMap<>();
-        select(filter)
-                .forEach(entry -> groups.merge(
-                        entry.cause(),
-                        new Group(entry.letter(), 1, entry.lastFailure(), entry.lastFailure()),
-                        Group::plus));
+        selected.forEach(entry -> groups.merge(
+                entry.cause(), new Group(entry.letter(), 1, entry.lastFailure(), entry.lastFailure()), Group::plus));
         return groups.values().stream()
                 .sorted(Comparator.comparingInt(Group::count).reversed())
                 .toList();

@@ -71,6 +71,10 @@ public record DeadLetterFilter(
         return new DeadLetterFilter(rowIds, reason, name, orderingKey, newSources, limit, failed, error, text);
     }
 
+    public DeadLetterFilter withRows(Set<String> newRowIds) {
+        return new DeadLetterFilter(newRowIds, reason, name, orderingKey, sources, limit, failed, error, text);
+    }
+
     public DeadLetterFilter withLimit(int newLimit) {
         return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, newLimit, failed, error, text);
     }

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
 
 /** Keeps the dead letters of one channel in memory, without payloads. Each call reads only new records. Thread-safe. */
 final class DeadLetterIndex {
@@ -36,6 +37,9 @@ final class DeadLetterIndex {
     private DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
     private DeadLetterLog<SortableLetter> log;
 
+    /** The last result, until a record arrives. */
+    private @Nullable List<DeadLetter> listed;
+
     private long usedBytes;
     private Instant retryAt = Instant.MIN;
 
@@ -47,7 +51,10 @@ final class DeadLetterIndex {
         this.log = new DeadLetterLog<>(channel, this::summarize);
     }
 
-    /** Returns all current dead letters in order, as an immutable list; empty if they exceed the heap budget. */
+    /**
+     * Returns all current dead letters in order; empty if they exceed the heap budget. The list is immutable, and the
+     * same object until a record arrives.
+     */
     synchronized Optional<List<DeadLetter>> current(Duration timeout) {
         if (clock.instant().isBefore(retryAt)) {
             return Optional.empty();
@@ -59,12 +66,16 @@ final class DeadLetterIndex {
             retryAt = clock.instant().plus(RETRY_DELAY);
             return Optional.empty();
         }
+        if (listed != null) {
+            return Optional.of(listed);
+        }
         if (sorted.isEmpty()) {
             sortAgain(any -> true);
         } else if (!changedRows.isEmpty()) {
             sortAgain(each -> changedRows.contains(each.letter().rowId()));
         }
-        return Optional.of(sorted.stream().map(SortableLetter::letter).toList());
+        listed = sorted.stream().map(SortableLetter::letter).toList();
+        return Optional.of(listed);
     }
 
     /** Takes about linear time after a few changes, because the rest of the list is in order. */
@@ -76,6 +87,7 @@ final class DeadLetterIndex {
     }
 
     private void add(ConsumerRecord<byte[], byte[]> record) {
+        listed = null;
         if (changedRows.size() >= sorted.size()) {
             sorted.clear();
         } else if (record.key() != null) {
@@ -90,6 +102,7 @@ final class DeadLetterIndex {
     }
 
     private void clear() {
+        listed = null;
         sorted.clear();
         summarizer = new DeadLetterSummarizer();
         log = new DeadLetterLog<>(channel, this::summarize);

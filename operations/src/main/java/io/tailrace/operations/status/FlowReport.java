@@ -58,6 +58,10 @@ public record FlowReport(List<Stage> stages) {
             Map<TopicPartition, Long> offsets,
             String cause) {
 
+        private Stage in(State other) {
+            return new Stage(name, other, backlog, oldest, offsets, cause);
+        }
+
         /** Returns offsets per second. This exceeds the rate of rows, because transaction markers take offsets. */
         public double rateSince(Stage earlier, Duration elapsed) {
             long advance = offsets.entrySet().stream()
@@ -78,7 +82,12 @@ public record FlowReport(List<Stage> stages) {
         config.sources().forEach(source -> stages.add(engine(config, source, slots, kafka)));
         stages.add(router(config, kafka));
         for (SourceConfig source : config.sources()) {
-            executorChannels(config).forEach(channel -> stages.add(executor(config, source, channel, kafka)));
+            for (String channel : executorChannels(config)) {
+                Stage stage = executor(config, source, channel, kafka);
+                // An executor stays in its consumer group while it cannot reach the database.
+                boolean isUnsure = stage.state() == State.RUNNING && !slots.containsKey(source.name());
+                stages.add(isUnsure ? stage.in(State.UNKNOWN) : stage);
+            }
         }
         return new FlowReport(List.copyOf(stages));
     }

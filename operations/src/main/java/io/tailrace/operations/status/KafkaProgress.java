@@ -3,7 +3,6 @@ package io.tailrace.operations.status;
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.OffsetMetadata;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
@@ -30,7 +29,6 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -60,16 +58,22 @@ public record KafkaProgress(
 
     /** @throws OperationFailedException if Kafka is unreachable or refuses a call */
     public static KafkaProgress read(TailraceConfig config, Clock clock) {
-        KafkaConfig kafka = ClientSettings.withShortTimeouts(config.kafka(), READ_TIMEOUT);
-        Map<String, Object> settings = ClientSettings.consumer(kafka);
+        try (KafkaWatch watch = new KafkaWatch(config, clock)) {
+            return watch.progress();
+        }
+    }
+
+    static KafkaConfig withTimeouts(TailraceConfig config) {
+        return ClientSettings.withShortTimeouts(config.kafka(), READ_TIMEOUT);
+    }
+
+    static KafkaProgress read(TailraceConfig config, Admin admin, Clock clock) {
+        Map<String, Object> settings = ClientSettings.consumer(withTimeouts(config));
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 5);
         settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 16_384);
-        try (Admin admin = KafkaClients.admin(kafka);
-                KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
+        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
             return new Reader(config, admin, consumer, clock).read();
-        } catch (KafkaException e) {
-            throw new OperationFailedException(KafkaErrors.describe(e, kafka));
         }
     }
 

@@ -51,6 +51,10 @@ final class EventLanes {
         this.secrets = config.redact().secrets();
     }
 
+    String topic() {
+        return StoredRowPrefix.changelog(config.namespace());
+    }
+
     synchronized List<WaitingKey> keys(Optional<String> key, List<String> gaps) {
         catchUp(gaps);
         return lanes.entrySet().stream()
@@ -78,7 +82,7 @@ final class EventLanes {
 
     private void catchUp(List<String> gaps) {
         if (changelog == null || (partialUntil != null && clock.instant().isAfter(partialUntil))) {
-            changelog = new TopicFollower(config.kafka(), StoredRowPrefix.changelog(config.namespace()), clock);
+            changelog = new TopicFollower(config.kafka(), topic(), clock);
         }
         changelog.catchUp(RowTracer.KAFKA_TIMEOUT, this::clear, this::apply);
         if (partialUntil != null) {

@@ -59,10 +59,17 @@ public final class RowTracer {
 
     private final TailraceConfig config;
     private final DeadLetterAdmin letters;
+    private final Function<SourceConfig, OperatorDatabase> databases;
     private final EventLanes lanes;
     private final Map<String, TableRows> tables = new ConcurrentHashMap<>();
 
     public RowTracer(TailraceConfig config, DeadLetterAdmin letters) {
+        this(config, letters, OperatorDatabase::forConsole);
+    }
+
+    public RowTracer(
+            TailraceConfig config, DeadLetterAdmin letters, Function<SourceConfig, OperatorDatabase> databases) {
+        this.databases = databases;
         this.config = config.with(ClientSettings.withShortTimeouts(config.kafka(), KAFKA_TIMEOUT));
         this.letters = letters;
         this.lanes = new EventLanes(this.config);
@@ -89,8 +96,13 @@ public final class RowTracer {
         return new WaitingKey.Listing(lanes.keys(key, gaps), gaps);
     }
 
+    /** Returns the topic that {@link #eventKeys} reads. */
+    public String eventKeysTopic() {
+        return lanes.topic();
+    }
+
     private TableRows tables(SourceConfig source) {
-        return tables.computeIfAbsent(source.name(), any -> new TableRows(config.of(source)));
+        return tables.computeIfAbsent(source.name(), any -> new TableRows(config.of(source), databases.apply(source)));
     }
 
     /**

@@ -74,9 +74,11 @@ final class TableRows {
 
     private final TailraceConfig config;
     private final TableNames tables;
+    private final OperatorDatabase database;
 
     /** @param config of one source */
-    TableRows(TailraceConfig config) {
+    TableRows(TailraceConfig config, OperatorDatabase database) {
+        this.database = database;
         this.config = config;
         this.tables = config.source().tables();
     }
@@ -131,7 +133,7 @@ final class TableRows {
 
     /** Synchronized, so that concurrent lookups use one connection at a time. */
     private synchronized <T> T read(String operation, OperatorDatabase.SqlCallback<T> work) {
-        return OperatorDatabase.forConsole(config.source()).read(operation, connection -> {
+        return database.read(operation, connection -> {
             // Statistics from before a backlog would make the planner read all of it for each key.
             Sql.run(connection, "SET LOCAL enable_seqscan = off; SET LOCAL enable_sort = off; SET LOCAL jit = off");
             return work.apply(connection);

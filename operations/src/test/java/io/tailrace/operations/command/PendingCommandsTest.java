@@ -86,6 +86,9 @@ class PendingCommandsTest {
                 .isFalse();
         PauseAdmin pauses = new PauseAdmin(source);
         pauses.pause("mail", "ops", "");
-        assertThat(pauses.listForConsole(10_001).get(0).rows()).isEqualTo(10_001);
+        assertThat(pauses.listForConsole(OperatorDatabase.forConsole(source), 10_001)
+                        .get(0)
+                        .rows())
+                .isEqualTo(10_001);
     }
 }

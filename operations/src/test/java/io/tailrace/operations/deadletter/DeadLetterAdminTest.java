@@ -120,6 +120,20 @@ class DeadLetterAdminTest {
     }
 
     @Test
+    void catalogAndItsResultsAreReusedUntilALetterArrives() {
+        dlq.addEvents(3, 1);
+        DeadLetterCatalog first = deadLetters.catalog(Topics.EVENTS);
+        DeadLetterFilter two = DeadLetterFilter.ALL.withLimit(2);
+        assertThat(deadLetters.catalog(Topics.EVENTS)).isSameAs(first);
+        assertThat(first.list(two)).hasSize(2).isSameAs(first.list(two));
+        assertThat(first.groups(two)).isSameAs(first.groups(two));
+
+        dlq.addMalformed(Topics.EVENTS, "unreadable", "capture");
+        assertThat(deadLetters.catalog(Topics.EVENTS).list(DeadLetterFilter.ALL))
+                .hasSize(4);
+    }
+
+    @Test
     void pagesOmitPayloadsAndCursorSurvivesRemovedLetter() {
         dlq.addEvents(7, 2);
         List<String> inOrder = ids(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL));

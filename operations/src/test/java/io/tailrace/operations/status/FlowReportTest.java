@@ -8,6 +8,7 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.status.FlowReport.Stage;
@@ -103,6 +104,22 @@ class FlowReportTest {
                 .startsWith("Engine is behind")
                 .contains("Router is more than a minute behind");
         assertThat(culprits("reserved", true, 2, 0)).startsWith("Router is not running");
+    }
+
+    @Test
+    void executorIsNotKnownToRunWithoutItsDatabase() {
+        TailraceConfig config = DeadLetterFixture.config("shop", "127.0.0.1:1", "127.0.0.1", 1, "shop");
+        var groups = Map.of(
+                config.namespace().executorGroup(Topics.COMMANDS, "shop"),
+                new KafkaProgress.Group(1, Map.of(), 0, Duration.ZERO));
+        var kafka = Optional.of(new KafkaProgress(Instant.EPOCH, Map.of(), Map.of(), groups));
+
+        Stage reachable = FlowReport.of(config, Map.of("shop", Optional.empty()), kafka)
+                .stages()
+                .get(2);
+        Stage unreachable = FlowReport.of(config, Map.of(), kafka).stages().get(2);
+        assertThat(reachable.state()).isEqualTo(FlowReport.State.RUNNING);
+        assertThat(unreachable.state()).isEqualTo(FlowReport.State.UNKNOWN);
     }
 
     private static String culprits(String walStatus, boolean isActive, int ageMinutes, int routers) {
