@@ -3,13 +3,16 @@ package io.tailrace.benchmarks.growth;
 import io.tailrace.console.Console;
 import io.tailrace.console.ConsoleOptions;
 import io.tailrace.console.ConsoleServer;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.harness.Wait;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,11 +22,11 @@ import java.util.concurrent.CompletableFuture;
 
 /** A new console, and a client that requests its pages as browser tabs do. */
 final class ConsoleTabs implements AutoCloseable {
-    /** The refresh interval of the console's script. */
-    static final Duration REFRESH = Duration.ofSeconds(5);
+    /** The pauses of the console's script after an answer. */
+    private static final Duration REFRESH = Duration.ofSeconds(5);
 
-    private final HttpClient client =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final Duration WHILE_LOADING = Duration.ofMillis(500);
+
     private final Console console;
     private final ConsoleServer server;
 
@@ -34,26 +37,50 @@ final class ConsoleTabs implements AutoCloseable {
         server = ConsoleServer.start(console, new InetSocketAddress("127.0.0.1", 0), Map.of());
     }
 
-    CompletableFuture<Answer> get(String page) {
-        URI address = URI.create("http://127.0.0.1:" + server.port() + page);
+    /** Uses the JDK's blocking client, because its CPU time counts as the console's. */
+    Answer get(String page) {
         long start = System.nanoTime();
-        return client.sendAsync(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.ofString())
-                .thenApply(response -> new Answer(
+        try {
+            HttpURLConnection request = (HttpURLConnection) URI.create("http://127.0.0.1:" + server.port() + page)
+                    .toURL()
+                    .openConnection();
+            boolean isOk = request.getResponseCode() == 200;
+            try (InputStream in = isOk ? request.getInputStream() : request.getErrorStream()) {
+                String body = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+                return new Answer(
                         System.nanoTime() - start,
-                        response.body().contains("aria-busy=\"true\""),
-                        response.statusCode() != 200 || response.body().contains("Some data is missing")));
+                        body.contains("aria-busy=\"true\""),
+                        !isOk || body.contains("Some data is missing"));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
-    /** Takes one {@link #REFRESH} interval, in which each tab refreshes once, evenly spaced. */
-    List<Answer> refresh(List<String> tabs) {
+    /** Keeps the tabs open for the duration. Their refreshes are evenly spaced. */
+    List<Answer> keepOpen(List<String> tabs, Duration duration) {
         long start = System.nanoTime();
-        List<CompletableFuture<Answer>> answers = new ArrayList<>();
+        long end = start + duration.toNanos();
+        List<CompletableFuture<List<Answer>>> answers = new ArrayList<>();
         for (String page : tabs) {
-            Wait.untilNanoTime(start + REFRESH.toNanos() * answers.size() / tabs.size());
-            answers.add(get(page));
+            long first = start + REFRESH.toNanos() * answers.size() / tabs.size();
+            answers.add(
+                    CompletableFuture.supplyAsync(() -> refresh(page, first, end), tab -> Daemons.start("tab", tab)));
         }
-        Wait.untilNanoTime(start + REFRESH.toNanos());
-        return answers.stream().map(CompletableFuture::join).toList();
+        Wait.untilNanoTime(end);
+        return answers.stream().flatMap(tab -> tab.join().stream()).toList();
+    }
+
+    private List<Answer> refresh(String page, long firstNanos, long endNanos) {
+        List<Answer> answers = new ArrayList<>();
+        long next = firstNanos;
+        while (next - endNanos < 0) {
+            Wait.untilNanoTime(next);
+            Answer answer = get(page);
+            answers.add(answer);
+            next = System.nanoTime() + (answer.isLoading() ? WHILE_LOADING : REFRESH).toNanos();
+        }
+        return answers;
     }
 
     @Override

@@ -1,12 +1,14 @@
 package io.tailrace.benchmarks.growth;
 
-import io.tailrace.benchmarks.contender.CpuTimes;
+import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.contender.TailracePipeline;
 import io.tailrace.benchmarks.growth.ConsoleTabs.Answer;
 import io.tailrace.benchmarks.harness.RowSql;
+import io.tailrace.console.data.Snapshot;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Statistics;
 import io.tailrace.embedded.harness.Wait;
+import io.tailrace.operations.command.PendingCommands;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -18,7 +20,11 @@ import java.util.Locale;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
-/** Measures the console's answer times, its effect on a command drain, and its database load. Single use. */
+/**
+ * Measures the console's answer times, its effect on a command drain, and its load. The drain's rate varies by more
+ * than the console costs, so the cost is also measured directly, as CPU time. The parts are stopped for that, because
+ * even the CPU time of idle parts varies by more. Single use.
+ */
 final class ConsoleTrial {
     static final String NAME = "CONSOLE";
 
@@ -26,6 +32,11 @@ final class ConsoleTrial {
     private static final int MAX_SAMPLES = 100;
     private static final int DUE_BACKLOG = 10_000;
     private static final int BATCH = 250;
+    private static final Duration WARM_UP = Duration.ofSeconds(30);
+    private static final Duration WINDOW = Duration.ofSeconds(10);
+
+    /** Longer than a snapshot of Kafka stays current. */
+    private static final Duration OPEN_WINDOW = Duration.ofSeconds(40);
 
     private final GrowthTrial trial;
     private final int divisor;
@@ -47,12 +58,59 @@ final class ConsoleTrial {
         int commands = GrowthItem.WAITING.large / divisor;
         int letters = GrowthItem.DEAD_LETTERS.large / divisor;
         long start = System.nanoTime();
-        GrowthItem.scheduleForTomorrow(trial, commands);
+        scheduleForTomorrow(commands);
         // The console reads waiting commands from the table. Storing them in the router would take minutes.
         trial.setup.skipBacklog();
         trial.setup.resetSlot();
         GrowthItem.writeEvents(trial, letters);
-        List<String> tabs = List.of(
+        // Otherwise the first reader would set hint bits and write the dirty pages. Autovacuum is off.
+        trial.sql.execute("VACUUM ANALYZE", "CHECKPOINT");
+        List<String> tabs = tabs();
+        try (TailracePipeline pipeline =
+                        trial.pipeline(GrowthItem.withoutRoutes("continue")).withExecutor(false);
+                ConsoleTabs console = new ConsoleTabs(trial.config())) {
+            pipeline.start();
+            trial.await(pipeline, "tailrace.router.dead.letters", letters);
+            print(
+                    "%,d dead letters and %,d waiting commands, prepared in %.0f s",
+                    letters, commands, secondsSince(start));
+            measurePages(console, tabs);
+            measureDrain(pipeline, console, tabs);
+        }
+        // A new console scans the command table at its first load, and so in none of the following windows.
+        try (ConsoleTabs console = new ConsoleTabs(trial.config())) {
+            measureFirstLoad(console, tabs);
+            measureScan(measureRefreshes(console, tabs));
+            print(
+                    "\t%-44s%14s%14s%10s",
+                    "database in " + WINDOW.toSeconds() + " s, parts stopped", "transactions", "rows read", "CPU ms");
+            measureDatabase(console, "1 tab of /", List.of("/"));
+            measureDatabase(console, "10 tabs of /", Collections.nCopies(10, "/"));
+        }
+        print("\tmeasured in %.0f s", secondsSince(start));
+    }
+
+    /** Uses two sessions, because one takes a minute. */
+    private void scheduleForTomorrow(int commands) throws Exception {
+        long tomorrow = ResourceUsage.nowMicros() + TimeUnit.DAYS.toMicros(1);
+        List<FutureTask<Boolean>> halves = new ArrayList<>();
+        for (int half = 0; half < 2; half++) {
+            String numbers = "generate_series(%s, %s, 2) n".formatted(half, commands - 1);
+            FutureTask<Boolean> insert = new FutureTask<>(() -> {
+                trial.sql.execute(RowSql.schedule(numbers, tomorrow, 1000));
+                return true;
+            });
+            new Thread(insert, "scheduler").start();
+            halves.add(insert);
+        }
+        for (FutureTask<Boolean> insert : halves) {
+            insert.get();
+        }
+    }
+
+    private List<String> tabs() throws SQLException {
+        String id = trial.sql.texts("SELECT id FROM tailrace.outbox LIMIT 1").get(0);
+        return List.of(
                 "/",
                 "/dead-letters",
                 "/letters",
@@ -62,27 +120,13 @@ final class ConsoleTrial {
                 "/names",
                 "/replays",
                 "/log",
-                "/row?id="
-                        + trial.sql
-                                .texts("SELECT id FROM tailrace.outbox LIMIT 1")
-                                .get(0));
-        try (TailracePipeline pipeline =
-                        trial.pipeline(GrowthItem.withoutRoutes("continue")).withExecutor(false);
-                ConsoleTabs console = new ConsoleTabs(trial.config())) {
-            pipeline.start();
-            trial.await(pipeline, "tailrace.router.dead.letters", letters);
-            print(
-                    "%,d dead letters and %,d waiting commands, prepared in %.0f s",
-                    letters, commands, secondsSince(start));
-            print("\t%-24s%10s%9s%9s%9s%9s%9s", "page", "loaded s", "p50 ms", "p99 ms", "max ms", "answers", "errors");
-            tabs.forEach(page -> measurePage(console, page));
-            measurePage(console, "/replay?reason=no-route");
-            measureDrain(pipeline, console, tabs);
-        }
-        print("\t%-36s%14s%14s%10s", "database, first load and 10 s", "transactions", "rows read", "CPU ms");
-        measureDatabase("1 tab of /commands", List.of("/commands"));
-        measureDatabase("10 tabs of /commands", Collections.nCopies(10, "/commands"));
-        measureDatabase("10 tabs of different pages", tabs);
+                "/row?id=" + id);
+    }
+
+    private void measurePages(ConsoleTabs console, List<String> tabs) {
+        print("\t%-24s%10s%9s%9s%9s%9s%9s", "page", "loaded s", "p50 ms", "p99 ms", "max ms", "answers", "errors");
+        tabs.forEach(page -> measurePage(console, page));
+        measurePage(console, "/replay?reason=no-route");
     }
 
     private void measurePage(ConsoleTabs console, String page) {
@@ -90,46 +134,47 @@ final class ConsoleTrial {
         boolean isLoaded = awaitLoaded(console, page);
         String loaded = isLoaded ? String.format(Locale.ROOT, "%.1f", secondsSince(start)) : "timed out";
         List<Answer> answers = new ArrayList<>();
-        Wait.until(Duration.ofSeconds(2), 0, () -> {
-            answers.add(console.get(page).join());
+        Wait.until(Duration.ofSeconds(1), 0, () -> {
+            answers.add(console.get(page));
             return answers.size() == MAX_SAMPLES;
         });
         printAnswers(page, loaded, answers);
     }
 
-    private static boolean awaitLoaded(ConsoleTabs console, String page) {
-        return Wait.until(LOAD_TIMEOUT, 100, () -> !console.get(page).join().isLoading());
-    }
-
     private void measureDrain(TailracePipeline pipeline, ConsoleTabs console, List<String> tabs) throws Exception {
-        FutureTask<Boolean> feeder = new FutureTask<>(() -> feed(pipeline));
+        FutureTask<Integer> feeder = new FutureTask<>(() -> feed(pipeline));
         new Thread(feeder, "feeder").start();
-        double[] open = new double[divisor == 1 ? 6 : 2];
+        double[] open = new double[divisor == 1 ? 4 : 2];
         double[] closed = new double[open.length];
         List<Answer> answers = new ArrayList<>();
+        ConsoleCpu perCommand;
         try {
-            // Warms up the executor.
-            trial.await(pipeline, GrowthItem.PROCESSED, DUE_BACKLOG / divisor);
+            console.keepOpen(tabs, WARM_UP);
+            ConsoleCpu cpuBefore = cpu();
+            long warm = pipeline.delivered();
             for (int window = 0; window < 2 * open.length; window++) {
                 // The order closed, open, open, closed cancels a steady drift.
                 boolean isOpen = window % 4 == 1 || window % 4 == 2;
                 long start = System.nanoTime();
                 long before = pipeline.delivered();
-                answers.addAll(console.refresh(isOpen ? tabs : List.of()));
+                answers.addAll(console.keepOpen(isOpen ? tabs : List.of(), WINDOW));
                 (isOpen ? open : closed)[window / 2] = (pipeline.delivered() - before) / secondsSince(start);
             }
+            perCommand = cpu().minus(cpuBefore).per((pipeline.delivered() - warm) / 1000.0);
         } finally {
             isFeeding = false;
         }
-        feeder.get();
+        trial.await(pipeline, GrowthItem.PROCESSED, feeder.get());
         printAnswers("10 tabs during the drain", "-", answers);
         printDrain(open, closed);
+        print("\t%s", ConsoleCpu.heading("CPU ms"));
+        print("%s", perCommand.line("1,000 commands of the drain"));
     }
 
-    /** Keeps a backlog of due commands, so that the executor never waits for the writer. */
-    private boolean feed(TailracePipeline pipeline) throws SQLException {
+    /** Keeps a backlog of due commands, so that the executor never waits for the writer. Returns their number. */
+    private int feed(TailracePipeline pipeline) throws SQLException {
         try (Connection connection = trial.sql.connect()) {
-            long written = 0;
+            int written = 0;
             while (isFeeding) {
                 if (written - pipeline.delivered() < DUE_BACKLOG / divisor) {
                     String key = "(n + " + written + ") % 10000 + 10000";
@@ -139,34 +184,86 @@ final class ConsoleTrial {
                     Wait.millis(20);
                 }
             }
+            return written;
         }
-        return true;
+    }
+
+    private static boolean awaitLoaded(ConsoleTabs console, String page) {
+        return Wait.until(LOAD_TIMEOUT, 100, () -> !console.get(page).isLoading());
+    }
+
+    private void measureFirstLoad(ConsoleTabs console, List<String> tabs) {
+        ConsoleCpu before = cpu();
+        if (!tabs.stream().allMatch(page -> awaitLoaded(console, page))) {
+            throw new IllegalStateException("a page did not load in " + LOAD_TIMEOUT.toSeconds() + " s");
+        }
+        print("%s", cpu().minus(before).line("first load of 10 tabs, parts stopped"));
+    }
+
+    /** Returns the CPU time per second that the tabs add. */
+    private ConsoleCpu measureRefreshes(ConsoleTabs console, List<String> tabs) {
+        // Collects the garbage of the first load, which would otherwise count in some window.
+        System.gc();
+        console.keepOpen(List.of(), WINDOW.dividedBy(2));
+        ConsoleCpu before = cpuPerSecond(console, List.of(), WINDOW);
+        ConsoleCpu open = cpuPerSecond(console, tabs, OPEN_WINDOW);
+        ConsoleCpu after = cpuPerSecond(console, List.of(), WINDOW);
+        ConsoleCpu added = open.minus(before.plus(after).per(2));
+        print("\t%s", ConsoleCpu.heading("CPU ms per second, parts stopped"));
+        print("%s", before.line("no tab, before"));
+        print("%s", open.line("10 tabs"));
+        print("%s", after.line("no tab, after"));
+        print("%s", added.line("added by the tabs"));
+        return added;
+    }
+
+    private ConsoleCpu cpuPerSecond(ConsoleTabs console, List<String> tabs, Duration window) {
+        ConsoleCpu before = cpu();
+        long start = System.nanoTime();
+        console.keepOpen(tabs, window);
+        double seconds = secondsSince(start);
+        return cpu().minus(before).per(seconds);
+    }
+
+    /** The console scans the command table too rarely for a window, so one scan is spread over its interval. */
+    private void measureScan(ConsoleCpu refreshes) {
+        ConsoleCpu before = cpu();
+        Duration scan = new PendingCommands(trial.config().source(), LOAD_TIMEOUT)
+                .countByName()
+                .duration();
+        double interval = Snapshot.Pace.TABLE_SCAN.after(scan).toMillis() / 1e3;
+        ConsoleCpu scans = cpu().minus(before).per(interval);
+        print(
+                "%s",
+                scans.line(String.format(
+                        Locale.ROOT, "a table scan of %.1f s every %.0f s", scan.toMillis() / 1e3, interval)));
+        double total = refreshes.plus(scans).total();
+        int cores = Runtime.getRuntime().availableProcessors();
+        print("\t10 tabs cost %.1f ms of CPU per second: %.2f %% of %d cores", total, total / 10 / cores, cores);
+    }
+
+    private ConsoleCpu cpu() {
+        return ConsoleCpu.now(trial.process);
     }
 
     /** The parts are stopped, so all counted work is the console's, apart from reading the counters. */
-    private void measureDatabase(String name, List<String> tabs) throws SQLException {
+    private void measureDatabase(ConsoleTabs console, String name, List<String> tabs) throws SQLException {
+        // Both measurements begin with expired snapshots.
+        console.keepOpen(List.of(), Snapshot.Pace.DATABASE.min());
         long[] before = databaseCounters();
-        try (ConsoleTabs console = new ConsoleTabs(trial.config())) {
-            // As in a browser, the refresh interval begins when the page has loaded.
-            awaitLoaded(console, tabs.get(0));
-            console.refresh(tabs);
-            console.refresh(tabs);
-        }
+        console.keepOpen(tabs, WINDOW);
         long[] after = databaseCounters();
-        print("%-36s%,14d%,14d%,10d", name, after[0] - before[0], after[1] - before[1], after[2] - before[2]);
+        print("%-44s%,14d%,14d%,10d", name, after[0] - before[0], after[1] - before[1], after[2] - before[2]);
     }
 
     private long[] databaseCounters() throws SQLException {
-        // A session reports its counters when it ends, at the latest.
-        Wait.until(
-                Duration.ofSeconds(5),
-                100,
-                () -> trial.server.number("SELECT count(*) FROM pg_stat_activity WHERE datname = 'console'") == 0);
-        long cpuNanos = CpuTimes.now(trial.process.postmaster()).nanosByServer().getOrDefault("postgresql", 0L);
+        // A session reports its counters when it ends, at the latest. The console connects again.
+        trial.server.execute("SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE datname = 'console'");
+        long cpuMillis = Math.round(cpu().postgres());
         return trial.server
                 .list(
                         "SELECT xact_commit + xact_rollback, tup_returned FROM pg_stat_database WHERE datname = 'console'",
-                        row -> new long[] {row.getLong(1), row.getLong(2), TimeUnit.NANOSECONDS.toMillis(cpuNanos)})
+                        row -> new long[] {row.getLong(1), row.getLong(2), cpuMillis})
                 .get(0);
     }
 
