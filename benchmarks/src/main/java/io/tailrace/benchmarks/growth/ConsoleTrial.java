@@ -77,7 +77,7 @@ final class ConsoleTrial {
             measurePages(console, tabs);
             measureDrain(pipeline, console, tabs);
         }
-        // A new console scans the command table at its first load, and so in none of the following windows.
+        // A new console scans the command table at its first load. At full size, its next scan follows these windows.
         try (ConsoleTabs console = new ConsoleTabs(trial.config())) {
             measureFirstLoad(console, tabs);
             measureScan(measureRefreshes(console, tabs));
