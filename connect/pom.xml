@@ -18,7 +18,7 @@
     <publish.skip>true</publish.skip>
   </properties>
 
-  <!-- The worker provides Kafka and SLF4J, so the plugin must not contain them. -->
+  <!-- The worker provides Kafka, Jackson and SLF4J, so the plugin must not contain them. -->
   <dependencies>
     <dependency>
       <groupId>io.tailrace</groupId>
@@ -42,6 +42,10 @@
       <groupId>io.tailrace</groupId>
       <artifactId>cdc-engine</artifactId>
       <exclusions>
+        <exclusion>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
         <exclusion>
           <groupId>org.apache.kafka</groupId>
           <artifactId>*</artifactId>
@@ -96,6 +100,11 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
       <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 

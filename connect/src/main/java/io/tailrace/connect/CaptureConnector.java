@@ -1,10 +1,12 @@
 package io.tailrace.connect;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.connector.Task;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.ConnectorTransactionBoundaries;
@@ -34,7 +36,10 @@ public final class CaptureConnector extends SourceConnector {
 
     @Override
     public Config validate(Map<String, String> given) {
-        return new Config(new ConnectorSettings(given).problems());
+        // Connect expects a value for each defined key, even if it is valid.
+        Map<String, ConfigValue> values = new LinkedHashMap<>(config().validateAll(given));
+        new ConnectorSettings(given).problems().forEach(problem -> values.put(problem.name(), problem));
+        return new Config(List.copyOf(values.values()));
     }
 
     @Override

@@ -36,11 +36,31 @@ final class ConnectorSettings {
     /** Describes the usual keys to user interfaces. Any other key of Tailrace is accepted too. */
     static ConfigDef definition() {
         return new ConfigDef()
-                .define(PREFIX + "namespace", ConfigDef.Type.STRING, null, Importance.HIGH, "Prefix of topics and slots.")
+                .define(
+                        PREFIX + "namespace",
+                        ConfigDef.Type.STRING,
+                        null,
+                        Importance.HIGH,
+                        "Prefix of topics and slots.")
                 .define(PREFIX + "source.host", ConfigDef.Type.STRING, null, Importance.HIGH, "Host of the database.")
-                .define(PREFIX + "source.database", ConfigDef.Type.STRING, null, Importance.HIGH, "Name of the database.")
-                .define(PREFIX + "source.user", ConfigDef.Type.STRING, null, Importance.HIGH, "The engine's database role.")
-                .define(PREFIX + "source.password", ConfigDef.Type.PASSWORD, null, Importance.HIGH, "The role's password.")
+                .define(
+                        PREFIX + "source.database",
+                        ConfigDef.Type.STRING,
+                        null,
+                        Importance.HIGH,
+                        "Name of the database.")
+                .define(
+                        PREFIX + "source.user",
+                        ConfigDef.Type.STRING,
+                        null,
+                        Importance.HIGH,
+                        "The engine's database role.")
+                .define(
+                        PREFIX + "source.password",
+                        ConfigDef.Type.PASSWORD,
+                        null,
+                        Importance.HIGH,
+                        "The role's password.")
                 .define(
                         PREFIX + "kafka.bootstrap-servers",
                         ConfigDef.Type.STRING,

@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
@@ -86,7 +87,7 @@ final class ConnectCluster implements AutoCloseable {
                 "plugin.path",
                 directory.resolve("plugins").toString(),
                 "plugin.discovery",
-                System.getProperty("connect.discovery", "service_load"),
+                "service_load",
                 "offset.storage.partitions",
                 "1",
                 "status.storage.partitions",
@@ -101,7 +102,7 @@ final class ConnectCluster implements AutoCloseable {
         }
         JavaProcess worker = new JavaProcess(
                 "worker " + id,
-                System.getProperty("connect.classpath", workerClassPath()),
+                workerClassPath(),
                 List.of(
                         "-Xmx512m",
                         "-XX:+UseSerialGC",
@@ -129,13 +130,18 @@ final class ConnectCluster implements AutoCloseable {
                 .body();
     }
 
+    /** Kafka's distribution has an older SLF4J and Jackson than this build. */
     private static String workerClassPath() {
-        return Pattern.compile(File.pathSeparator)
-                        .splitAsStream(JavaProcess.CLASS_PATH)
-                        .filter(entry -> WORKER_JARS.matcher(entry).matches())
-                        .collect(Collectors.joining(File.pathSeparator))
-                + File.pathSeparator
-                + RepositoryFiles.path("system-tests/target/worker-logging/*");
+        Stream<String> older = Stream.of(
+                        "worker-logging/*",
+                        "oldest-libraries/jackson-core.jar",
+                        "oldest-libraries/jackson-databind.jar",
+                        "oldest-libraries/jackson-annotations.jar")
+                .map(name -> RepositoryFiles.path("system-tests/target/" + name).toString());
+        Stream<String> kafka = Pattern.compile(File.pathSeparator)
+                .splitAsStream(JavaProcess.CLASS_PATH)
+                .filter(WORKER_JARS.asMatchPredicate());
+        return Stream.concat(older, kafka).collect(Collectors.joining(File.pathSeparator));
     }
 
     /** Returns a shipped request to create the connector, pointed at the test's servers. */

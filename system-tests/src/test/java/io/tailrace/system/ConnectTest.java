@@ -179,6 +179,7 @@ class ConnectTest {
         assertThat(cluster.send("GET", CONNECTOR + "/offsets", "").body())
                 .contains(pipeline.config().slot());
         assertEachOnceAndInOrder("a lost slot");
+        assertThat(cluster.output()).noneMatch(line -> line.contains("Failed to discover"));
     }
 
     private void configure(ObjectNode connector) {
