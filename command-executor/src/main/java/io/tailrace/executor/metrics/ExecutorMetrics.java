@@ -132,6 +132,8 @@ public final class ExecutorMetrics {
 
     public void registerScrubLag(DoubleSupplier lagSeconds) {
         age("scrub.lag", "Age of the oldest pending scrub", lagSeconds);
+        // Prometheus sees no increase in a counter that starts at 1.
+        count("scrub.refused.rows", 0);
     }
 
     public void recordScrubbed(int rows) {

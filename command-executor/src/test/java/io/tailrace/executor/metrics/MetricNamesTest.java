@@ -60,6 +60,14 @@ class MetricNamesTest {
     }
 
     @Test
+    void refusedScrubsAreCountedFromZero() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        new ExecutorMetrics(registry, "shop", "commands", 1).registerScrubLag(() -> 0);
+        var refused = registry.get("tailrace.executor.scrub.refused.rows").counter();
+        assertThat(refused.count()).isZero();
+    }
+
+    @Test
     void reportsAgeOfOldestUnsettledRecord() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "commands", 1);
