@@ -119,7 +119,9 @@ public final class OutboxRouter implements Part {
         this.hanging = new HangingTransactionMonitor(config);
         this.topics = config.topicNames();
         this.metrics = new RouterMetrics(registry, clock);
+        metrics.registerHangingTransaction(() -> hanging.problem().isPresent());
         for (String channel : config.channels()) {
+            metrics.registerChannel(channel);
             deadLetterMetricsByTopic.put(topics.deadLetters(channel), new DeadLetterMetrics(registry, clock, channel));
         }
         Map<String, String> sources = new LinkedHashMap<>();

@@ -143,14 +143,14 @@ final class CommandFlow {
         Place seq = epochs.current(command.source(), command.seq());
         return Plan.send(RouterRecords.dueCommand(command, seq, dueTopic), () -> {
             epochs.recordDispatch(command.source(), seq);
-            task.metrics.recordDueCommand(Topics.COMMANDS, lateness(dueAt));
+            task.metrics.recordDueCommand(Topics.COMMANDS, lateness(command, dueAt));
         });
     }
 
-    /** The delay since the due time. Zero for an unscheduled command, whose delay shows in the engine's lag. */
-    private Duration lateness(long dueAt) {
-        boolean wasScheduled = dueAt > 0;
-        return wasScheduled ? Duration.ofMillis(Math.max(0, task.now() - dueAt)) : Duration.ZERO;
+    /** The delay since the due time, or since the commit if that is later. Zero for a command without a time. */
+    private Duration lateness(DecodedRecord command, long dueAt) {
+        long since = Math.max(dueAt, CommitTime.of(command.record().headers()).orElse(0));
+        return dueAt > 0 ? Duration.ofMillis(Math.max(0, task.now() - since)) : Duration.ZERO;
     }
 
     private Plan onControl(DecodedRecord control) {

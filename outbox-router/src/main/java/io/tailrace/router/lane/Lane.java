@@ -55,6 +55,11 @@ record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt
         return new Lane(row.place(), new DispatchWindow(false, row.place(), 0), 1, row.bytes(), NEVER, now);
     }
 
+    /** Whether only an operator can move this lane. Every other lane has a timer, for a retry or a missing reply. */
+    boolean isStopped() {
+        return wakeAt == NEVER;
+    }
+
     Lane with(DispatchWindow changed) {
         return new Lane(head, changed, rows, bytes, wakeAt, blockedSince);
     }

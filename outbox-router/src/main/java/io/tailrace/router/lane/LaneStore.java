@@ -48,6 +48,7 @@ public final class LaneStore {
             count++;
             metrics.onKeyBlocked(lane.blockedSince());
             metrics.rows(lane.rows(), lane.bytes());
+            metrics.addStoppedKeys(stoppedKeys(lane));
         }
         isCountExact = count < MAX_COUNTED_LANES;
         if (!isCountExact) {
@@ -122,6 +123,7 @@ public final class LaneStore {
 
     /** Replaces a lane. Null means that the lane does not exist. */
     void replace(LaneKey key, @Nullable Lane before, @Nullable Lane after, long now) {
+        metrics.addStoppedKeys(stoppedKeys(after) - stoppedKeys(before));
         if (after == null) {
             if (before != null) {
                 lanes.delete(key.bytes());
@@ -138,6 +140,10 @@ public final class LaneStore {
             lanes.put(key.bytes(), LaneCodec.lane(after));
             metrics.rows(after.rows() - before.rows(), after.bytes() - before.bytes());
         }
+    }
+
+    private static int stoppedKeys(@Nullable Lane lane) {
+        return lane != null && lane.isStopped() ? 1 : 0;
     }
 
     /**

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -54,6 +55,7 @@ public final class RouterMetrics {
                 .serviceLevelObjectives(ATTEMPT_BUCKETS)
                 .register(registry);
         gauge("blocked.keys", "Keys that have waiting rows", TaskLaneMetrics::keys);
+        gauge("stopped.keys", "Blocked keys that wait for an operator", TaskLaneMetrics::stoppedKeys);
         gauge("waiting.rows", "Rows that wait on lanes", TaskLaneMetrics::rows);
         gauge("waiting.bytes", "Size of the rows that wait on lanes", TaskLaneMetrics::bytes);
         gauge("scheduled.commands", "Commands that are not yet due", TaskLaneMetrics::commands);
@@ -66,10 +68,7 @@ public final class RouterMetrics {
                 .register(registry);
         for (String channel : List.of(Topics.EVENTS, Topics.COMMANDS)) {
             routedCounters(channel);
-            retryCounters(channel);
-            for (Reason reason : Reason.values()) {
-                deadLetterCounters(channel, reason);
-            }
+            registerChannel(channel);
         }
         dispatchCounters(Topics.COMMANDS);
         for (String each : MetricNames.withAlias(PREFIX + "suspended")) {
@@ -79,6 +78,20 @@ public final class RouterMetrics {
         }
         this.topicDown = MultiGauge.builder(PREFIX + "topic.down")
                 .description("1 for each topic that cannot be written: a destination, or one of Tailrace's own")
+                .register(registry);
+    }
+
+    /** Registers a channel's failure counters at zero. Prometheus sees no increase in a counter that starts at 1. */
+    public void registerChannel(String channel) {
+        retryCounters(channel);
+        for (Reason reason : Reason.values()) {
+            deadLetterCounters(channel, reason);
+        }
+    }
+
+    public void registerHangingTransaction(BooleanSupplier isHanging) {
+        Gauge.builder(PREFIX + "hanging.transaction", () -> isHanging.getAsBoolean() ? 1 : 0)
+                .description("1 while a hanging Kafka transaction blocks one of Tailrace's topics")
                 .register(registry);
     }
 

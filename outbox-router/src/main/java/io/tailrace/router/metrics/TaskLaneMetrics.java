@@ -14,6 +14,7 @@ public final class TaskLaneMetrics {
 
     private final Timer blocked;
     private final AtomicLong keys = new AtomicLong();
+    private final AtomicLong stoppedKeys = new AtomicLong();
     private final AtomicLong rows = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong commands = new AtomicLong();
@@ -45,6 +46,13 @@ public final class TaskLaneMetrics {
         blocked.record(Duration.ofMillis(Math.max(0, now - blockedAt)));
     }
 
+    /** Never counts below zero, so that a key that was not counted at startup cannot hide a later one. */
+    public void addStoppedKeys(int delta) {
+        if (delta != 0) {
+            stoppedKeys.set(Math.max(0, stoppedKeys.get() + delta));
+        }
+    }
+
     public void rows(int delta, long bytesDelta) {
         rows.addAndGet(delta);
         bytes.addAndGet(bytesDelta);
@@ -52,6 +60,10 @@ public final class TaskLaneMetrics {
 
     long keys() {
         return Math.max(0, keys.get());
+    }
+
+    long stoppedKeys() {
+        return stoppedKeys.get();
     }
 
     long rows() {

@@ -3,15 +3,23 @@ package io.tailrace.router.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.router.OutboxRouter;
+import io.tailrace.router.topology.RouterTestConfigs;
 import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.MutableClock;
 import io.tailrace.testkit.ReleasedSurface;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the router's metrics against the reference page, and tests the dead letter and backlog gauges. */
 class MetricNamesTest {
@@ -30,12 +38,30 @@ class MetricNamesTest {
         router.topicsDown(Map.of("shop.events.dlq", "missing"));
         router.recordDispatch("commands");
         router.intakeStopped(true);
+        router.registerHangingTransaction(() -> true);
+        assertThat(registry.get("tailrace.router.hanging.transaction").gauge().value())
+                .isOne();
 
         MetricsReference.assertListed("Router", registry);
         ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));
         assertThat(MetricsReference.meters(registry))
                 .allSatisfy(
                         id -> assertThat(id.getDescription()).as(id.getName()).isNotBlank());
+    }
+
+    @Test
+    void deadLettersOfSubscriptionAreCountedFromZero(@TempDir Path state) {
+        var routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
+        var retry = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(1), 2);
+        var config = RouterTestConfigs.of("shop", "nowhere:9092", 1, routes, retry, state)
+                .subscribing(List.of(new SubscriptionConfig("billing", List.of("sales.*"))));
+
+        new OutboxRouter(config, registry, clock).close();
+
+        assertThat(registry.get("tailrace.router.dead.letters")
+                        .tag("x", "billing")
+                        .counters())
+                .hasSize(Reason.values().length);
     }
 
     @Test

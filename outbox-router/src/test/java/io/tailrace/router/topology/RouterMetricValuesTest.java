@@ -68,6 +68,40 @@ class RouterMetricValuesTest {
         }
     }
 
+    @Test
+    void commandIsNotLateBeforeItsCommit() {
+        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+            driver.sendCommand("c", "ship-order", "k", driver.clock.instant().minus(Duration.ofHours(1)));
+            assertThat(counter(driver, "routed", "commands")).isOne();
+            assertThat(millis(driver, "lateness")).isZero();
+        }
+    }
+
+    @Test
+    void stoppedKeysAreCountedUntilAnOperatorActs() {
+        Map<HeaderName, String> halts = Map.of(HeaderName.REASON, "rejected", HeaderName.HALTS, "true");
+        PreloadedStores stores;
+        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+            driver.reply(RecordKind.FAILED, "a", "retrying", 1, "1:6", Map.of(HeaderName.WAIT, "1000"));
+            driver.reply(RecordKind.DEAD, "b", "replayed", 1, "1:7", halts);
+            driver.reply(RecordKind.DEAD, "c", "skipped", 1, "1:8", halts);
+            driver.reply(RecordKind.BEHIND, "d", "skipped", 1, "1:9", Map.of(HeaderName.BEHIND, "c"));
+            assertThat(gauge(driver, "stopped.keys")).isEqualTo(2);
+            driver.advance(Duration.ofDays(1));
+            assertThat(gauge(driver, "blocked.keys")).isEqualTo(3);
+            assertThat(gauge(driver, "stopped.keys")).isEqualTo(2);
+            stores = driver.copyStores();
+        }
+        try (RouterTestDriver driver =
+                new RouterTestDriver(stores, new RouterTestDriver.InstanceSettings(List.of(), 1 << 20, true))) {
+            assertThat(gauge(driver, "stopped.keys")).as("after a restart").isEqualTo(2);
+            driver.sendControl("requeue", "b", "replayed", 2, "1:7", null);
+            assertThat(gauge(driver, "stopped.keys")).isOne();
+            driver.sendControl("skip", "c", "skipped", 2, "1:8", null);
+            assertThat(gauge(driver, "stopped.keys")).isZero();
+        }
+    }
+
     private static double counter(RouterTestDriver driver, String name, String channel) {
         return driver.registry
                 .get("tailrace.router." + name)
