@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.apache.kafka.common.utils.Exit;
 
 /** An embedded broker in a child JVM. After a kill it restarts on the same port and data. Not thread-safe. */
 public class BrokerJvm implements AutoCloseable {
@@ -79,7 +80,13 @@ public class BrokerJvm implements AutoCloseable {
             String[] setting = arguments[i].split("=", 2);
             builder.setting(setting[0], setting[1]);
         }
-        System.out.println(UP + builder.start().port());
+        EmbeddedBroker broker = builder.start();
+        // The start disables Kafka's exit. A broker with a JVM of its own must end at a fatal fault, such as a full
+        // disk.
+        Exit.Procedure halt = (status, message) -> Runtime.getRuntime().halt(status);
+        Exit.setExitProcedure(halt);
+        Exit.setHaltProcedure(halt);
+        System.out.println(UP + broker.port());
         System.in.readAllBytes();
         Runtime.getRuntime().halt(0);
     }
