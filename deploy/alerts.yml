@@ -1,121 +1,266 @@
-# Prometheus alert rules. List this file under rule_files.
-# Repeat the two rules that name a slot for each of your slots.
+# Alert rules for Prometheus. docs/run/monitoring.md explains the setup, and alerts.test.yml tests them.
+# A critical alert means that rows have stopped or can be lost. A warning can wait for working hours.
+# Scrape at least every 30 s. The label namespace of a target, if it has one, keeps installations apart.
 # While processes of release 0.1.0 run, use the names in docs/reference/metrics.md#aliases.
 groups:
-  - name: tailrace
+  - name: tailrace-engine
     rules:
-      - alert: TailraceHandlerIgnoresTimeout
-        expr: max by (source, subscription) (tailrace_executor_stuck_handlers) > 0
-        for: 5m
-        annotations:
-          summary: A handler ignores its timeout. Restart the executor and give the handler's calls timeouts.
-      - alert: TailraceHandlersDiffer
-        expr: max by (source) (tailrace_executor_handler_sets) > 1
-        for: 30m
-        annotations:
-          summary: Executors have different handlers and forward commands. Remove this rule if that is intended.
-      - alert: TailraceDependencyUnavailable
-        expr: max by (source, name) (tailrace_executor_unavailable_age_seconds) > 14400
-        annotations:
-          summary: A row has waited four hours for a dependency. The executor's log names it.
-      - alert: TailraceScrubLag
-        expr: max by (source) (tailrace_executor_scrub_lag_seconds) > 300
-        for: 5m
-        annotations:
-          summary: Finished rows still hold secrets. See the executor's log.
-      - alert: TailraceScrubRefused
-        expr: sum by (source) (increase(tailrace_executor_scrub_refused_rows_total[10m])) > 0
-        annotations:
-          summary: The database refused to scrub a row. The executor's log names it.
-      - alert: TailraceRowsOverdue
-        expr: max by (source) (tailrace_upkeep_overdue_rows) > 0
-        for: 20m
-        annotations:
-          summary: Rows are overdue. Check the lags and the executor's log.
-      - alert: TailraceNoUpkeep
-        expr: max by (source) (tailrace_upkeep_active) < 1
-        for: 30m
-        annotations:
-          summary: No executor process runs the upkeep.
-      - alert: TailraceRouterBacklog
-        expr: max by (source) (tailrace_oldest_pending_age_seconds) > 60
-        for: 1m
-        annotations:
-          summary: Captured rows are not being routed.
-      - alert: TailraceNoRouter
-        expr: absent(tailrace_pending_rows)
+      - alert: TailraceNoEngine
+        # A slot that was seen within a day is missed by name.
+        expr: |
+          (
+            group by (namespace, slot) (present_over_time(tailrace_engine_lease_held[1d]))
+            unless group by (namespace, slot) (tailrace_engine_lease_held)
+          )
+          or on () absent(tailrace_engine_lease_held)
         for: 2m
+        labels: {severity: critical}
         annotations:
-          summary: No router is scraped.
-      - alert: TailraceNewDeadLetter
-        expr: sum by (x, reason) (increase(tailrace_router_dead_letters_total[10m])) > 0
+          summary: No engine is scraped, so rows are not captured and nothing watches the slot.
+          runbook: runbooks/TailraceNoEngine.md
+      - alert: TailraceNoActiveEngine
+        expr: max by (namespace, slot) (tailrace_engine_lease_held) < 1
+        for: 1m
+        labels: {severity: critical}
         annotations:
-          summary: A row became a dead letter.
-      - alert: TailraceOldDeadLetter
-        expr: max by (x) (tailrace_oldest_dead_letter_age_seconds) > 86400
+          summary: No engine holds the lease of slot {{ $labels.slot }}.
+          runbook: runbooks/TailraceNoActiveEngine.md
+      - alert: TailraceEngineStalled
+        # Unlike the age of the heartbeat, the position does not start again when failing engines take turns.
+        expr: |
+          group by (namespace, slot) (tailrace_engine_slot_active >= 0)
+          unless (
+            max by (namespace, slot) (max_over_time(tailrace_engine_position_lsn[2m]))
+            > min by (namespace, slot) (min_over_time(tailrace_engine_position_lsn[2m]))
+          )
+          unless sum by (namespace, slot) (increase(tailrace_engine_rows_total[2m])) > 0
+        for: 1m
+        labels: {severity: critical}
         annotations:
-          summary: A dead letter is older than a day.
-      - alert: TailraceKeyBlocked
-        expr: max(tailrace_router_oldest_blocked_age_seconds) > 3600
+          summary: The engine of slot {{ $labels.slot }} makes no progress.
+          runbook: runbooks/TailraceEngineStalled.md
+      - alert: TailraceHeartbeatOld
+        expr: max by (namespace, slot) (tailrace_engine_heartbeat_age_seconds) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The engine of slot {{ $labels.slot }} is over a minute behind, or cannot write heartbeats.
+          runbook: runbooks/TailraceHeartbeatOld.md
+      - alert: TailraceEngineRestarts
+        expr: sum by (namespace, slot) (increase(tailrace_engine_restarts_total[15m])) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: The engine of slot {{ $labels.slot }} restarts repeatedly.
+          runbook: runbooks/TailraceEngineRestarts.md
+      - alert: TailraceNoStandby
+        # Only a slot that had a standby for an hour of the last day needs one. Kafka Connect runs none.
+        expr: |
+          max by (namespace, slot) (tailrace_engine_state{state="standby"}) < 1
+          and count_over_time((max by (namespace, slot) (tailrace_engine_state{state="standby"}) == 1)[1d:5m]) >= 12
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Slot {{ $labels.slot }} has lost its standby engine.
+          runbook: runbooks/TailraceNoStandby.md
+
+  - name: tailrace-slot
+    rules:
+      - alert: TailraceSlotAtRisk
+        # "< Inf" drops NaN samples. One of them would silence the prediction for half an hour.
+        expr: |
+          min by (namespace, slot) (tailrace_engine_slot_safe_wal_bytes) < max by (namespace, slot) (tailrace_engine_slot_retained_bytes) / 4
+          or (
+            min by (namespace, slot) (tailrace_engine_slot_safe_wal_bytes) < Inf
+            and predict_linear((min by (namespace, slot) (tailrace_engine_slot_safe_wal_bytes) < Inf)[30m:1m], 3600) < 0
+          )
         for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Slot {{ $labels.slot }} has used 80% of its WAL limit, or reaches the limit within an hour.
+          runbook: runbooks/TailraceSlotAtRisk.md
+      - alert: TailraceSlotLarge
+        expr: max by (namespace, slot) (tailrace_engine_slot_retained_bytes) > 10e9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Slot {{ $labels.slot }} retains more than 10 GB of WAL.
+          runbook: runbooks/TailraceSlotLarge.md
+      - alert: TailraceSlotLost
+        # The process exits soon after the loss, so one sample must suffice.
+        expr: max by (namespace, slot) (max_over_time(tailrace_engine_slot_lost[5m])) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The server removed WAL that slot {{ $labels.slot }} had not read.
+          runbook: runbooks/TailraceSlotLost.md
+      - alert: TailraceSlotUnknown
+        expr: |
+          group by (namespace, slot) (tailrace_engine_lease_held)
+          unless group by (namespace, slot) (tailrace_engine_slot_active >= 0)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Slot {{ $labels.slot }} is missing, or its database does not respond.
+          runbook: runbooks/TailraceSlotUnknown.md
+
+  - name: tailrace-router
+    rules:
+      - alert: TailraceNoRouter
+        # A router that cannot start reports a backlog of NaN.
+        expr: |
+          (group by (namespace) (present_over_time(tailrace_pending_rows[1d])) or on () absent(tailrace_pending_rows))
+          unless on (namespace) (tailrace_pending_rows >= 0 or tailrace_router_suspended > 0)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: No router is scraped, or none can read its backlog.
+          runbook: runbooks/TailraceNoRouter.md
+      - alert: TailraceRouterBacklog
+        expr: max by (namespace, source) (tailrace_oldest_pending_age_seconds) > 60
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Captured rows of {{ $labels.source }} have waited over a minute for the router.
+          runbook: runbooks/TailraceRouterBacklog.md
+      - alert: TailraceRoutingSuspended
+        expr: max by (namespace) (tailrace_router_suspended) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Nothing is routed, because Kafka is down or an internal topic cannot be written.
+          runbook: runbooks/TailraceRoutingSuspended.md
+      - alert: TailraceHangingTransaction
+        expr: max by (namespace) (tailrace_router_hanging_transaction) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A hanging Kafka transaction blocks delivery.
+          runbook: runbooks/TailraceHangingTransaction.md
+      - alert: TailraceDestinationDown
+        expr: |
+          max by (namespace, topic) (tailrace_router_topic_down)
+          and on (namespace) tailrace_router_destinations_down > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Events wait for the topic {{ $labels.topic }}.
+          runbook: runbooks/TailraceDestinationDown.md
+      - alert: TailraceKeysStopped
+        expr: sum by (namespace) (tailrace_router_stopped_keys) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A dead letter has stopped its key. Newer rows wait for an operator.
+          runbook: runbooks/TailraceKeysStopped.md
+      - alert: TailraceKeyBlocked
+        expr: max by (namespace) (tailrace_router_oldest_blocked_age_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
         annotations:
           summary: A key has been blocked for an hour.
-      - alert: TailraceDestinationDown
-        expr: max(tailrace_router_destinations_down) > 0
-        for: 1m
-        annotations:
-          summary: Rows wait for a destination. The router's readiness names it.
-      - alert: TailraceRoutingSuspended
-        expr: max(tailrace_router_suspended) > 0
-        for: 1m
-        annotations:
-          summary: An outage has suspended all routing. The router's readiness names the cause.
+          runbook: runbooks/TailraceKeyBlocked.md
       - alert: TailraceCommandsLate
-        expr: histogram_quantile(0.99, sum by (le) (rate(tailrace_router_lateness_seconds_bucket[5m]))) > 1
+        expr: histogram_quantile(0.99, sum by (namespace, le) (rate(tailrace_router_lateness_seconds_bucket[5m]))) > 1
         for: 5m
+        labels: {severity: warning}
         annotations:
           summary: Commands are dispatched more than a second late.
-      - alert: TailraceNoActiveEngine
-        expr: sum by (slot) (tailrace_engine_lease_held) < 1
-        for: 1m
+          runbook: runbooks/TailraceCommandsLate.md
+      - alert: TailraceNewDeadLetter
+        # The gauge also shows what a router counted before its first scrape, or after its last.
+        expr: |
+          sum by (namespace, x, reason) (increase(tailrace_router_dead_letters_total[10m])) > 0
+          or (
+            max by (namespace, x, reason) (tailrace_dead_letters)
+            > max by (namespace, x, reason) (tailrace_dead_letters offset 10m)
+          )
+        labels: {severity: warning}
         annotations:
-          summary: No engine holds the lease.
-      - alert: TailraceHeartbeatOld
-        expr: max by (slot) (tailrace_engine_heartbeat_age_seconds) > 60
-        for: 1m
+          summary: A row of {{ $labels.x }} became a dead letter with the reason {{ $labels.reason }}.
+          runbook: runbooks/TailraceNewDeadLetter.md
+      - alert: TailraceOldDeadLetter
+        expr: max by (namespace, x) (tailrace_oldest_dead_letter_age_seconds) > 86400
+        labels: {severity: warning}
         annotations:
-          summary: The engine is behind or stalled. See docs/run/monitoring.md.
-      - alert: TailraceNoEngine
-        expr: absent(tailrace_engine_lease_held{slot="tailrace_shop_shop"})
+          summary: A dead letter of {{ $labels.x }} is older than a day.
+          runbook: runbooks/TailraceOldDeadLetter.md
+
+  - name: tailrace-executor
+    rules:
+      - alert: TailraceNoExecutor
+        expr: |
+          (
+            group by (namespace, source, subscription) (present_over_time(tailrace_executor_workers[1d]))
+            unless group by (namespace, source, subscription) (tailrace_executor_workers)
+          )
+          or on () absent(tailrace_executor_workers)
         for: 2m
+        labels: {severity: critical}
         annotations:
-          summary: No engine is scraped, so its other alerts cannot fire.
-      - alert: TailraceSlotLarge
-        expr: max by (slot) (tailrace_engine_slot_retained_bytes) > 10e9
+          summary: No executor is scraped, so handlers do not run.
+          runbook: runbooks/TailraceNoExecutor.md
+      - alert: TailraceDatabaseUnusable
+        expr: max by (namespace, source) (tailrace_executor_source_down) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Handlers wait, because the database {{ $labels.source }} is down, read-only or full.
+          runbook: runbooks/TailraceDatabaseUnusable.md
+      - alert: TailraceHandlersFailing
+        # A handler that has never succeeded has no series of completed runs, so this is not a ratio.
+        expr: |
+          (sum by (namespace, source, subscription, name) (increase(tailrace_executor_processed_total{outcome=~"failed|dead"}[2m])) >= 10)
+          unless (
+            sum by (namespace, source, subscription, name) (increase(tailrace_executor_processed_total{outcome="completed"}[2m]))
+            >= sum by (namespace, source, subscription, name) (increase(tailrace_executor_processed_total{outcome=~"failed|dead"}[2m]))
+          )
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Most runs of the handler {{ $labels.name }} fail.
+          runbook: runbooks/TailraceHandlersFailing.md
+      - alert: TailraceHandlerIgnoresTimeout
+        expr: max by (namespace, source, subscription) (tailrace_executor_stuck_handlers) > 0
         for: 5m
+        labels: {severity: warning}
         annotations:
-          summary: The slot retains more than 10 GB of WAL.
-      - alert: TailraceSlotAtRisk
-        # "< Inf" drops NaN samples. One of them would silence the rule for half an hour.
-        expr: min by (slot) (predict_linear((tailrace_engine_slot_safe_wal_bytes < Inf)[30m:1m], 3600)) < 0
+          summary: A handler of {{ $labels.subscription }} ignores its timeout and occupies a worker.
+          runbook: runbooks/TailraceHandlerIgnoresTimeout.md
+      - alert: TailraceHandlersDiffer
+        expr: max by (namespace, source) (tailrace_executor_handler_sets) > 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Executors of {{ $labels.source }} have different handlers and forward commands.
+          runbook: runbooks/TailraceHandlersDiffer.md
+      - alert: TailraceDependencyUnavailable
+        expr: max by (namespace, source, subscription, name) (tailrace_executor_unavailable_age_seconds) > 14400
+        labels: {severity: warning}
+        annotations:
+          summary: A row of {{ $labels.name }} has waited four hours for a dependency.
+          runbook: runbooks/TailraceDependencyUnavailable.md
+      - alert: TailraceScrubLag
+        expr: max by (namespace, source) (tailrace_executor_scrub_lag_seconds) > 300
         for: 5m
+        labels: {severity: warning}
         annotations:
-          summary: At this rate the slot is lost within an hour.
-      - alert: TailraceSlotLost
-        expr: max by (slot) (tailrace_engine_slot_lost) == 1
+          summary: Finished rows of {{ $labels.source }} still hold secrets.
+          runbook: runbooks/TailraceScrubLag.md
+      - alert: TailraceScrubRefused
+        expr: sum by (namespace, source) (increase(tailrace_executor_scrub_refused_rows_total[10m])) > 0
+        labels: {severity: warning}
         annotations:
-          summary: The server removed unread WAL. See docs/run/recovery.md.
-      - alert: TailraceSlotUnknown
-        expr: absent(tailrace_engine_slot_active{slot="tailrace_shop_shop"} >= 0)
-        for: 5m
+          summary: The database {{ $labels.source }} refused to erase the secrets of a row.
+          runbook: runbooks/TailraceScrubRefused.md
+      - alert: TailraceRowsOverdue
+        expr: max by (namespace, source) (tailrace_upkeep_overdue_rows) > 0
+        for: 20m
+        labels: {severity: warning}
         annotations:
-          summary: The slot is missing, or the database does not respond.
-      - alert: TailraceEngineRestarts
-        expr: increase(tailrace_engine_restarts_total[15m]) > 5
+          summary: Rows of {{ $labels.source }} are more than 15 minutes overdue.
+          runbook: runbooks/TailraceRowsOverdue.md
+      - alert: TailraceNoUpkeep
+        expr: max by (namespace, source) (tailrace_upkeep_active) < 1
+        for: 30m
+        labels: {severity: warning}
         annotations:
-          summary: The engine restarts repeatedly. Its log names the cause.
-      - alert: TailraceNoStandby
-        expr: sum by (slot) (tailrace_engine_state{state="standby"}) < 1
-        for: 15m
-        annotations:
-          summary: No standby engine can take over.
+          summary: No executor runs the upkeep of {{ $labels.source }}.
+          runbook: runbooks/TailraceNoUpkeep.md

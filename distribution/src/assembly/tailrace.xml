@@ -48,6 +48,9 @@
         <include>docs/**/*.md</include>
         <include>docs/*.png</include>
         <include>deploy/alerts.yml</include>
+        <include>deploy/dashboard.json</include>
+        <include>deploy/prometheus.yml</include>
+        <include>deploy/runbooks/*.md</include>
         <include>examples/*/pom.xml</include>
         <include>examples/*/src/**</include>
         <include>examples/node/*.js</include>

@@ -17,7 +17,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -46,6 +48,16 @@ class DocumentedCommandsTest {
 
     /** These verbs start servers or run until they are stopped. */
     private static final Pattern LONG_RUNNING = Pattern.compile("(run|console|dev|demo|prove)\\b");
+
+    private static final Pattern VARIABLE = Pattern.compile("\"\\$([A-Z]+)\"");
+
+    /** Values for the variables that the runbooks ask their reader to set. */
+    private static final Map<String, String> VALUES = Map.of(
+            "ID", "0190b7a0-0000-7000-8000-000000000001",
+            "NAME", "billing.charge-card",
+            "KEY", "order-4711",
+            "CHANNEL", "commands",
+            "REASON", "rejected");
 
     private static final CommandLine PARSER = Tailrace.commandLine();
 
@@ -108,7 +120,7 @@ class DocumentedCommandsTest {
                     .until(() -> stack.topics().contains(stack.namespace() + ".events.sales"));
             stack.reader().awaitCount(1, TIMEOUT, stack.namespace() + ".events.sales");
             stack.reader().awaitCount(1, TIMEOUT, stack.namespace() + ".events.dlq");
-            for (String command : commands) {
+            for (String command : new LinkedHashSet<>(commands)) {
                 run(stack, command);
             }
             parts.terminate();
@@ -223,7 +235,8 @@ class DocumentedCommandsTest {
     /** Splits a command as a shell would, up to a comment, redirection or next command. */
     private static List<String> splitArguments(String command) {
         List<String> words = new ArrayList<>();
-        var matcher = WORD.matcher(command);
+        var matcher = WORD.matcher(
+                VARIABLE.matcher(command).replaceAll(variable -> VALUES.getOrDefault(variable.group(1), "$0")));
         while (matcher.find()) {
             String word = Stream.of(1, 2, 3)
                     .map(matcher::group)

@@ -45,8 +45,8 @@ class DocumentsTest {
 
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
-    private static final Pattern METRIC =
-            Pattern.compile("\\b(tailrace_(?:engine|router|executor|upkeep|dead|pending|oldest)_\\w+?)(?:_bucket)?\\b");
+    private static final Pattern METRIC = Pattern.compile(
+            "\\b(tailrace_(?:engine|router|executor|upkeep|dead|pending|oldest)_\\w+?)(?:_bucket|_count|_sum)?\\b");
 
     private static final Pattern JAVA = Pattern.compile("(?ms)^```java\n(.*?)^```");
 
@@ -153,7 +153,7 @@ class DocumentsTest {
         String reference = Files.readString(RepositoryFiles.path("docs/reference/metrics.md"));
         assertThat(RepositoryFiles.yaml("deploy/alerts.yml").findValuesAsText("expr"))
                 .isNotEmpty();
-        for (Path file : files("", ".*\\.md|alerts\\.yml")) {
+        for (Path file : files("", ".*\\.md|alerts(\\.test)?\\.yml|dashboard\\.json")) {
             assertThat(matches(METRIC, file))
                     .map(metric -> "`" + metric.group(1) + "`")
                     .as("metrics in %s", file)
