@@ -1,6 +1,7 @@
 package io.tailrace.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.KafkaClients;
@@ -13,6 +14,7 @@ import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.testkit.BrokerProcess;
 import io.tailrace.testkit.ChildJvm;
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -26,6 +28,8 @@ import org.apache.kafka.clients.admin.Admin;
 /** PostgreSQL, Kafka, Tailrace and Prometheus for the alert drills, each in a process of its own. Not thread-safe. */
 final class DrillInstallation {
 
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
     private static final String CONFIG = """
             namespace: shop
             source: {host: 127.0.0.1, port: %d, database: shop, user: postgres, sslmode: disable}
@@ -37,7 +41,6 @@ final class DrillInstallation {
             http: {port: %d}
             """;
 
-    final int httpPort;
     final Path configFile;
     final Path brokerData;
     final PrometheusServer prometheus;
@@ -45,6 +48,7 @@ final class DrillInstallation {
     final SqlRunner database;
     final Admin admin;
 
+    private final int httpPort;
     private final Deque<AutoCloseable> opened;
 
     /** @param opened receives everything that the caller must close, last first, also if the start fails */
@@ -77,7 +81,12 @@ final class DrillInstallation {
 
         ChildJvm tailrace = register(ChildPart.cli("run", "--config", configFile.toString()));
         opened.push(() -> Files.write(Path.of("target/drills-tailrace.log"), tailrace.output()));
-        tailrace.awaitLine("Metrics and health on ", Duration.ofMinutes(3));
+        tailrace.awaitLine("Metrics and health on ", TIMEOUT);
+        await("readiness").atMost(TIMEOUT).until(() -> readiness().statusCode() == 200);
+    }
+
+    HttpResponse<String> readiness() throws IOException, InterruptedException {
+        return PrometheusServer.get("http://127.0.0.1:" + httpPort + "/health/ready");
     }
 
     /** Restarts the broker with its data on a small file system. Skips the calling test if this user cannot mount one. */

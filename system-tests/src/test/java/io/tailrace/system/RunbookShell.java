@@ -104,8 +104,7 @@ final class RunbookShell {
 
     private String curl(List<String> arguments) throws IOException, InterruptedException {
         assertThat(arguments).containsExactly("-s", "localhost:9464/health/ready");
-        return PrometheusServer.get("http://127.0.0.1:" + installation.httpPort + "/health/ready")
-                .body();
+        return installation.readiness().body();
     }
 
     private static String kafkaTopics(List<String> arguments) {
