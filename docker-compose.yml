@@ -35,9 +35,9 @@ services:
       - postgres-data:/var/lib/postgresql
     healthcheck:
       test: ["CMD", "pg_isready", "--host=127.0.0.1", "--username=tailrace", "--dbname=shop"]
-      interval: 2s
-      timeout: 2s
-      retries: 30
+      interval: 5s
+      timeout: 5s
+      retries: 24
     stop_grace_period: 30s
 
   kafka:
@@ -67,22 +67,23 @@ services:
     volumes:
       - kafka-data:/var/lib/kafka/data
     healthcheck:
-      test: ["CMD-SHELL", "KAFKA_HEAP_OPTS=-Xmx64m /opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server localhost:9092"]
+      # The broker opens its port when it can serve requests. Kafka's own tools would start a JVM for each check.
+      test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/19092"]
       interval: 5s
-      timeout: 10s
+      timeout: 5s
       retries: 24
     stop_grace_period: 30s
 
-  # Creates the schema, publication, slot and source row, then exits.
+  # Creates the schema, publication, slot and source row, then exits. Builds the image for the three parts too.
   migrate:
     image: tailrace:0.1.0
     build: .
     command: ["db", "migrate", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
       TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
-      JAVA_TOOL_OPTIONS: -Xmx512m
     volumes:
       - ./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro
+    mem_limit: 1g
     healthcheck:
       disable: true
     depends_on:
@@ -91,13 +92,19 @@ services:
 
   engine:
     image: tailrace:0.1.0
-    build: .
+    pull_policy: never
     command: ["run", "engine", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
       TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
-      JAVA_TOOL_OPTIONS: -Xmx512m
     volumes:
       - ./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro
+    # The heap gets half of this.
+    mem_limit: 1g
+    read_only: true
+    # Kafka's compression libraries unpack native code here.
+    tmpfs: ["/tmp:exec,mode=1777"]
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
     depends_on:
       kafka:
         condition: service_healthy
@@ -108,17 +115,21 @@ services:
 
   router:
     image: tailrace:0.1.0
-    build: .
+    pull_policy: never
     command: ["run", "router", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
       TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
       # Static group membership: keep this id and the state volume together across restarts.
       # To add a router, add a service with its own id and volume.
       TAILRACE_INSTANCE_ID: router-1
-      JAVA_TOOL_OPTIONS: -Xmx512m
     volumes:
       - ./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro
       - router-1-state:/var/lib/tailrace
+    mem_limit: 1g
+    read_only: true
+    tmpfs: ["/tmp:exec,mode=1777"]
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
     depends_on:
       kafka:
         condition: service_healthy
@@ -129,15 +140,19 @@ services:
 
   executor:
     image: tailrace:0.1.0
-    build: .
+    pull_policy: never
     command: ["run", "executor", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
       TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
-      JAVA_TOOL_OPTIONS: -Xmx512m
     volumes:
       - ./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro
       # Jars with command handlers. Commands wait until their handler is deployed.
       - ./deploy/handlers:/opt/tailrace/handlers:ro
+    mem_limit: 1g
+    read_only: true
+    tmpfs: ["/tmp:exec,mode=1777"]
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
     depends_on:
       kafka:
         condition: service_healthy
@@ -153,6 +168,7 @@ services:
       - "127.0.0.1:9090:9090"
     volumes:
       - ./deploy/prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ./deploy/alerts.yml:/etc/prometheus/alerts.yml:ro
       - prometheus-data:/prometheus
 
 volumes:

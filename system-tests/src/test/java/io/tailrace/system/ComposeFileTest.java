@@ -80,6 +80,35 @@ class ComposeFileTest {
     }
 
     @Test
+    void partsAreReadOnlyAndTakeTheirHeapFromTheMemoryLimit() throws IOException {
+        for (String part : PARTS) {
+            JsonNode service = service(part);
+            assertThat(service.path("read_only").asBoolean()).as(part).isTrue();
+            assertThat(strings(service.path("tmpfs"))).as(part).anyMatch(mount -> mount.startsWith("/tmp:exec"));
+            assertThat(service.has("mem_limit")).as(part).isTrue();
+            assertThat(service.path("environment").toString()).as(part).doesNotContain("-Xmx");
+        }
+    }
+
+    @Test
+    void brokerHealthCheckStartsNoJvm() throws IOException {
+        assertThat(service("kafka").at("/healthcheck/test").toString()).doesNotContain("/opt/kafka/bin");
+    }
+
+    @Test
+    void imageHasNumericUserAndNoVolume() throws IOException {
+        assertThat(Files.readAllLines(RepositoryFiles.path("Dockerfile")))
+                .anyMatch(line -> line.matches("USER [1-9][0-9]*"))
+                .noneMatch(line -> line.startsWith("VOLUME"));
+    }
+
+    @Test
+    void prometheusHasAlertRules() throws IOException {
+        assertThat(strings(service("prometheus").get("volumes")))
+                .contains("./deploy/alerts.yml:/etc/prometheus/alerts.yml:ro");
+    }
+
+    @Test
     void volumesAndMountedFilesExist() throws IOException {
         JsonNode compose = RepositoryFiles.yaml("docker-compose.yml");
 
