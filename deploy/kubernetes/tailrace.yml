@@ -1,0 +1,25 @@
+# Configuration of all pods. `tailrace config reference` lists the other keys.
+# The alert rules expect this namespace and database name.
+namespace: shop
+
+source:
+  host: postgres
+  database: shop
+  # From the Secret. New connections read the password again, so it can be rotated without a restart.
+  user: ${file:/run/secrets/tailrace/username}
+  password: ${file:/run/secrets/tailrace/password}
+
+kafka:
+  bootstrap-servers: kafka:9092
+
+router:
+  instance-id: ${POD_NAME}
+  # Kafka Streams changes this directory's permissions, which it may not do to the volume's root.
+  state-directory: /var/lib/tailrace/state
+
+executor:
+  # A new command can arrive before the executors that have its handler.
+  on-missing-handler: wait
+
+http:
+  host: 0.0.0.0
