@@ -47,6 +47,7 @@
         <include>CHANGELOG.md</include>
         <include>docs/**/*.md</include>
         <include>docs/*.png</include>
+        <include>connect-config/*</include>
         <include>deploy/alerts.yml</include>
         <include>deploy/dashboard.json</include>
         <include>deploy/prometheus.yml</include>
