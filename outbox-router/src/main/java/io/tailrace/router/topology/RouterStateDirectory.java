@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.apache.kafka.streams.errors.StreamsException;
@@ -100,6 +101,33 @@ public final class RouterStateDirectory {
                             .formatted(directory.toAbsolutePath()));
         }
         return FailureKinds.hasCause(error, ProcessorStateException.class) ? unwritable(directory, error) : error;
+    }
+
+    /**
+     * Deletes the stores if they were written before Kafka lost its data, or for another cluster. Kafka Streams would
+     * keep them beside an empty changelog, and deliver their rows a second time. The id of the operations topic
+     * identifies the data, because a rebuilt cluster may reuse its cluster id. Stores of release 0.1.0 record none.
+     *
+     * @param deleteStores runs before the new id is recorded, so that a crash repeats it
+     */
+    void bindTo(Uuid operationsTopicId, Runnable deleteStores) {
+        Path file = directory.resolveSibling(directory.getFileName() + ".topic-id");
+        try {
+            String recorded = Files.exists(file) ? Files.readString(file).strip() : "";
+            if (recorded.equals(operationsTopicId.toString())) {
+                return;
+            }
+            if (!recorded.isEmpty()) {
+                LOG.warn(
+                        "The stores in {} belong to topics that Kafka no longer has; they are deleted and rebuilt",
+                        directory);
+                deleteStores.run();
+                lastUsed.clear();
+            }
+            Files.writeString(file, operationsTopicId.toString());
+        } catch (IOException error) {
+            throw unwritable(directory, error);
+        }
     }
 
     /** Returns a random id that is generated once and stored in the state directory. */

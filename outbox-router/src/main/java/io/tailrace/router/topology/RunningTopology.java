@@ -1,5 +1,6 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.OffsetCheckpoint;
 import io.tailrace.broker.PeriodicTask;
@@ -7,11 +8,13 @@ import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.flow.RouterContext;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsConfig;
@@ -65,6 +68,9 @@ public final class RunningTopology implements AutoCloseable {
                 StreamsConfig.STATE_CLEANUP_DIR_MAX_AGE_MS_CONFIG,
                 RouterStateDirectory.maxStoreAge(admin, RouterTopology.changelogs(config))
                         .toMillis());
+        Collection<TopicDescription> operations = AdminCalls.describeExisting(
+                        admin, List.of(config.topicNames().operations()))
+                .values();
         IntakeGate gate = destinations.gate();
         try {
             this.streams = new KafkaStreams(
@@ -80,6 +86,8 @@ public final class RunningTopology implements AutoCloseable {
         streams.setStateListener((newState, oldState) -> onStateChange(newState));
         gate.attach(streams);
         try {
+            // Kafka Streams has locked the directory by now.
+            operations.forEach(topic -> stateDirectory.bindTo(topic.topicId(), streams::cleanUp));
             streams.start();
         } catch (RuntimeException e) {
             streams.close(Duration.ZERO);

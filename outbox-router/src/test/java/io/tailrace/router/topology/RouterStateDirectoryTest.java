@@ -9,13 +9,34 @@ import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.testkit.ChildJvm;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the check for RocksDB's native library. It runs in a child JVM, because a JVM loads the library only once. */
+/** Tests when local stores are deleted, and the check for RocksDB's native library. */
 class RouterStateDirectoryTest {
 
+    @Test
+    void deletesStoresOnlyAfterKafkaHasChanged(@TempDir Path directory) {
+        RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.NONE, List.of());
+        Uuid before = Uuid.randomUuid();
+        Uuid after = Uuid.randomUuid();
+        List<Integer> deletingStarts = new ArrayList<>();
+
+        List<Uuid> starts = List.of(before, before, after, after);
+        for (int i = 0; i < starts.size(); i++) {
+            int start = i;
+            RouterStateDirectory.prepare(
+                            RouterTestConfigs.of("shop", "unused:9092", 1, routes, RetryPolicy.EVENTS, directory))
+                    .bindTo(starts.get(start), () -> deletingStarts.add(start));
+        }
+
+        assertThat(deletingStarts).containsExactly(2);
+    }
+
+    /** Runs in a child JVM, because a JVM loads the library only once. */
     @Test
     void refusesStartIfNativeLibraryCannotBeUnpacked(@TempDir Path directory) {
         assumeTrue(System.getenv("ROCKSDB_SHAREDLIB_DIR") == null, "the variable overrides java.io.tmpdir");
