@@ -16,6 +16,7 @@ import io.tailrace.engine.source.SlotBacklog;
 import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SourceConnections;
 import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.engine.source.StoredEpochs;
 import io.tailrace.engine.source.TableTopicComparison;
 import io.tailrace.engine.source.WalPosition;
 import java.sql.SQLException;
@@ -230,8 +231,12 @@ public final class GapRecovery {
             PreflightResult assessment,
             RawTopicScanner scanner,
             long gapTo,
-            RecoveryReport.@Nullable ComparisonSummary compared) {
-        int epoch = assessment.lastPosition().map(WalPosition::epoch).orElse(scanner.highestEpoch());
+            RecoveryReport.@Nullable ComparisonSummary compared)
+            throws SQLException {
+        int epoch = assessment.lastPosition().isPresent()
+                ? assessment.lastPosition().get().epoch()
+                : Math.max(
+                        scanner.highestEpoch(), StoredEpochs.highest(connections, preflight.tables(), warnings::add));
         return new RecoveryResult(
                 request,
                 config.slot(),
