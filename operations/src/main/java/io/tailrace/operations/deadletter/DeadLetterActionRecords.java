@@ -112,6 +112,9 @@ final class DeadLetterActionRecords {
                         HeaderName.TURN,
                         letter.headers().longValue(HeaderName.TURN).orElse(0))
                 .put(HeaderName.SEQ, letter.headers().text(HeaderName.SEQ).orElse(""))
+                .putIfPresent(
+                        HeaderName.PLACE,
+                        letter.headers().text(HeaderName.PLACE).orElse(null))
                 .build();
         return toRetry(letter, null, headers);
     }

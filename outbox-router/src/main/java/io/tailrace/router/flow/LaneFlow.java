@@ -5,6 +5,7 @@ import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Place;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.RawRecord;
@@ -82,7 +83,9 @@ abstract class LaneFlow implements RowDispatcher {
             return deadLetters.planUnknownAction(control);
         }
         LaneKey lane = laneOf(control);
-        LaneRow row = discards ? task.lanes.row(lane, control.seq()) : task.lanes.head(lane);
+        // An event that a recovery has published again has a new seq, and keeps the place of its inbox row.
+        Place place = control.place().orElse(control.seq());
+        LaneRow row = discards ? task.lanes.row(lane, place) : task.lanes.head(lane);
         if (row == null && discards) {
             return Plan.NONE; // Most dead letters stop no key.
         }
