@@ -17,6 +17,7 @@ import io.tailrace.cli.verbs.EngineVerbs;
 import io.tailrace.cli.verbs.KeysVerb;
 import io.tailrace.cli.verbs.LogVerb;
 import io.tailrace.cli.verbs.ProveVerbs;
+import io.tailrace.cli.verbs.ReconcileVerb;
 import io.tailrace.cli.verbs.RoutesVerbs;
 import io.tailrace.cli.verbs.RunVerb;
 import io.tailrace.cli.verbs.StatusVerb;
@@ -72,6 +73,7 @@ final class Tailrace extends Verb {
             ConsoleVerb.class,
             DbVerbs.class,
             EngineVerbs.class,
+            ReconcileVerb.class,
             RoutesVerbs.class,
             DlqVerbs.class,
             CommandsVerbs.class,

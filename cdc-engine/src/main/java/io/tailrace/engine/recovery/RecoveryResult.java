@@ -107,6 +107,9 @@ record RecoveryResult(
     private List<String> notes() {
         List<String> notes = new ArrayList<>(warnings);
         preflight.failoverWarning().ifPresent(notes::add);
+        if (preflight.lastPosition().isEmpty() && preflight.topicsMayBeRecreated()) {
+            notes.add("if Kafka has lost its dead letters too, start the parts and run: tailrace reconcile");
+        }
         RecoveryReport.ComparisonSummary comparison = compared;
         if (comparison != null) {
             addDeletedRowNotes(comparison, notes);
@@ -118,8 +121,8 @@ record RecoveryResult(
             }
             if (comparison.commands().inProgress() > 0) {
                 notes.add(
-                        ("%,d pending commands have no raw record, but have already reached an executor. They wait in the retry "
-                                        + "topic and are not published again")
+                        ("%,d pending commands have no raw record, but have already reached an executor. They keep their places, "
+                                        + "and the router is notified of them")
                                 .formatted(comparison.commands().inProgress()));
             }
         }

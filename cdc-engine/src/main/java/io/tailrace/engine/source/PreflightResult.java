@@ -64,8 +64,8 @@ public record PreflightResult(
                 .filter(last -> last.timeline() != facts.timeline())
                 .map(
                         last ->
-                                "the database was promoted or restored. If it lost the last commits of event handlers, their effects are"
-                                        + " lost and the events are not delivered again. Only a synchronous standby prevents that");
+                                "the database was promoted or restored. Unless a synchronous standby took over, it may have lost"
+                                        + " the last commits of handlers. Have those rows handled again: tailrace reconcile --since TIME");
     }
 
     /** The LSN up to which rows were certainly captured. */

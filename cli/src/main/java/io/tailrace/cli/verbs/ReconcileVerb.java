@@ -1,0 +1,81 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.reconcile.Reconciliation;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The {@code reconcile} verb, which sends unfinished rows again after the database or Kafka has lost data. */
+@Command(
+        name = "reconcile",
+        description = {
+            "Send unfinished rows again after PostgreSQL or Kafka lost data.",
+            "Safe to interrupt and repeat. If the engine refuses to start, recover it first."
+        },
+        footer = {
+            "  tailrace reconcile --since 2h --dry-run",
+            "  tailrace reconcile --since 2h --why 'restored to 09:00'",
+            "",
+            "The result counts rows for commands and for each subscription:",
+            "  pending      sent again",
+            "  dead         their dead letters are written again",
+            "  unhandled    events since --since that had no inbox row; sent",
+            "  notInOutbox  the same, but lost by the database or written by emit; not sent",
+            "  unreadable   events whose payload was not found; not sent"
+        })
+public final class ReconcileVerb extends Verb.OnOneSource {
+
+    @Option(
+            names = "--since",
+            paramLabel = "<time>",
+            converter = TimeWindowOptions.TimeConverter.class,
+            description =
+                    "Also send the events without an inbox row that were committed since an instant or an age (2h)."
+                            + " This includes events from before a subscription or its pattern began, and those that the router discarded.")
+    private @Nullable Instant since;
+
+    @Option(names = "--dry-run", description = "Count the rows; nothing is written.")
+    private boolean dryRun;
+
+    @Mixin
+    final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
+    @Override
+    public Integer call() {
+        TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+        List<Reconciliation.Counts> counts;
+        try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+            counts = new Reconciliation(loadedConfig).run(Optional.ofNullable(since), dryRun);
+            counts.forEach(each ->
+                    log.add("%s: %s sent".formatted(each.channel(), each.pending() + each.dead() + each.unhandled())));
+            log.complete();
+        }
+
+        output.printList(counts.stream().map(ReconcileVerb::row).toList(), "");
+        if (since == null && !loadedConfig.subscriptions().isEmpty()) {
+            err().println("if the database lost commits, add --since to find the events whose handling it lost");
+        }
+        if (dryRun) {
+            err().println("nothing was written");
+        }
+        return ExitCodes.OK;
+    }
+
+    private static OutputRow row(Reconciliation.Counts counts) {
+        return new OutputRow()
+                .with("channel", counts.channel())
+                .with("pending", counts.pending())
+                .with("dead", counts.dead())
+                .with("unhandled", counts.unhandled())
+                .with("notInOutbox", counts.notInOutbox())
+                .with("unreadable", counts.unreadable());
+    }
+}

@@ -1,0 +1,71 @@
+package io.tailrace.operations.reconcile;
+
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
+import java.util.List;
+import java.util.UUID;
+
+/** Sends all pending and dead commands to the router again, as WAL control messages. Skips running commands. */
+final class CommandReconciler {
+
+    private static final int BATCH_ROWS = 1_000;
+
+    /** In due order, because the send order assigns the places of commands that have none. */
+    private static final String FIND = """
+            SELECT id, status FROM %s WHERE status IN ('PENDING', 'DEAD')
+            ORDER BY place, greatest(run_at, created_at), created_at, id""";
+
+    /**
+     * A command without a place keeps its revision: its first record may still be on its way, and is ahead of newer
+     * commands. A leased one keeps it so that its handler can complete it.
+     */
+    private static final String RAISE_REVISIONS = """
+            UPDATE %1$s c SET turn = greatest(c.turn + 1, %2$s)
+            FROM unnest(?::uuid[]) AS f (id),
+                LATERAL (SELECT FROM %1$s r WHERE r.id = f.id AND r.status IN ('PENDING', 'DEAD')
+                    AND r.place IS NOT NULL AND r.claim_token IS NULL FOR UPDATE SKIP LOCKED) locked
+            WHERE c.id = f.id""";
+
+    /** The router dispatches a woken command at once, so one that is not due is only scheduled. Reads no payload. */
+    private static final String SEND = """
+            SELECT %1$s(CASE WHEN o.place IS NULL AND o.run_at > clock_timestamp() THEN 'reschedule' ELSE 'wake' END,
+                json_populate_record(NULL::%2$s, row_to_json(o)))
+            FROM unnest(?::uuid[]) WITH ORDINALITY AS f (id, n),
+                LATERAL (SELECT r.id, r.command_name, r.ordering_key, r.turn, r.place, r.not_before, r.run_at
+                    FROM %2$s r WHERE r.id = f.id AND r.status IN ('PENDING', 'DEAD') FOR UPDATE SKIP LOCKED) o
+            ORDER BY f.n""";
+
+    private final OperatorDatabase database;
+    private final TableNames tables;
+    private final boolean dryRun;
+
+    CommandReconciler(SourceConfig source, boolean dryRun) {
+        this.database = new OperatorDatabase(source);
+        this.tables = source.tables();
+        this.dryRun = dryRun;
+    }
+
+    Reconciliation.Counts run() {
+        String table = tables.qualified(tables.internalCommand());
+        UnfinishedRows rows = UnfinishedRows.read(database, FIND.formatted(table));
+        Reconciliation.Counts counts = new Reconciliation.Counts(Topics.COMMANDS, rows.pending(), rows.dead(), 0, 0, 0);
+        if (dryRun) {
+            return counts;
+        }
+
+        return database.call("sending commands again", connection -> {
+            connection.setAutoCommit(false);
+            for (List<UUID> batch : UnfinishedRows.batches(rows.ids(), BATCH_ROWS)) {
+                Array ids = Sql.array(connection, "uuid", batch, id -> id);
+                Sql.run(connection, RAISE_REVISIONS.formatted(table, UnfinishedRows.NEW_REVISION), ids);
+                Sql.run(connection, SEND.formatted(tables.qualified("emit_control"), table), ids);
+                connection.commit();
+            }
+            return counts;
+        });
+    }
+}

@@ -1,0 +1,190 @@
+package io.tailrace.operations.reconcile;
+
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.subscription.InboxEventLoader;
+import io.tailrace.operations.subscription.InboxRow;
+import io.tailrace.operations.subscription.RawEventScan;
+import io.tailrace.operations.subscription.RawEventScan.Event;
+import io.tailrace.operations.subscription.RedeliveryWriter;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Sends a subscription's unfinished events to its redelivery topic: first those with a pending or dead inbox row, then
+ * those of the outbox that have no inbox row. Each row is written before its event is sent, so that a repeated call or
+ * upkeep finds it after a crash. Single use.
+ *
+ * <p>Resetting the consumer offsets instead would also deliver the events that the database has lost.
+ */
+final class InboxReconciler {
+
+    /** Bounds the payloads in memory, and the advisory locks of a statement. */
+    private static final int BATCH_ROWS = 100;
+
+    private static final String FIND = """
+            SELECT event_id, status FROM %s
+            WHERE subscription = ? AND source = ? AND status IN ('PENDING', 'DEAD') AND place IS NOT NULL AND raw_offset IS NOT NULL
+            ORDER BY place""";
+
+    /** Skips locked rows, which are running. */
+    private static final String RAISE_REVISIONS = """
+            UPDATE %1$s r SET turn = greatest(r.turn + 1, %2$s)
+            WHERE (r.subscription, r.event_id) IN (SELECT subscription, event_id FROM %1$s
+                WHERE subscription = ? AND event_id = ANY (?) AND status IN ('PENDING', 'DEAD') FOR UPDATE SKIP LOCKED)
+            RETURNING %3$s""";
+
+    /** The ids without an inbox row, and whether the outbox has them. */
+    private static final String FIND_UNHANDLED = """
+            SELECT e.id, EXISTS (SELECT FROM %s o WHERE o.id = e.id) FROM unnest(?::uuid[]) AS e (id)
+            WHERE NOT EXISTS (SELECT FROM %s d WHERE d.subscription = ? AND d.event_id = e.id)""";
+
+    /** Skips an event that an executor is running, which holds its advisory lock. */
+    private static final String INSERT = """
+            INSERT INTO %s (subscription, source, turn, event_id, event_name, ordering_key, raw_partition, raw_offset, place)
+            SELECT ?, ?, %s, e.* FROM unnest(?::uuid[], ?::text[], ?::text[], ?::integer[], ?::bigint[], ?::bigint[])
+                AS e (id, name, key, raw_partition, raw_offset, place)
+            WHERE pg_try_advisory_xact_lock(%s(?::text, e.id))
+            ON CONFLICT (subscription, event_id) DO NOTHING RETURNING event_id, turn""";
+
+    private final TailraceConfig config;
+    private final SubscriptionConfig subscription;
+    private final boolean dryRun;
+    private final TableNames tables;
+    private final String inbox;
+
+    private long unhandled;
+    private long notInOutbox;
+    private long unreadable;
+
+    InboxReconciler(TailraceConfig config, SubscriptionConfig subscription, boolean dryRun) {
+        this.config = config;
+        this.subscription = subscription;
+        this.dryRun = dryRun;
+        this.tables = config.source().tables();
+        this.inbox = tables.qualified(TableNames.DELIVERY);
+    }
+
+    /**
+     * @param window the commit times in which to look for events without an inbox row
+     * @param undelivered the ids of the router's dead letters, which have not reached any subscription
+     */
+    Reconciliation.Counts run(Optional<TimeWindow> window, Set<String> undelivered) {
+        OperatorDatabase database = new OperatorDatabase(config.source());
+        UnfinishedRows rows =
+                UnfinishedRows.read(database, FIND.formatted(inbox), subscription.name(), config.ceSource());
+        return database.call("sending events again", connection -> {
+            try (RedeliveryWriter writer = new RedeliveryWriter(config, subscription.name())) {
+                if (!dryRun) {
+                    sendUnfinished(connection, rows.ids(), writer);
+                }
+                if (window.isPresent()) {
+                    sendUnhandled(connection, window.get(), undelivered, writer);
+                }
+            }
+            return new Reconciliation.Counts(
+                    subscription.name(), rows.pending(), rows.dead(), unhandled, notInOutbox, unreadable);
+        });
+    }
+
+    private void sendUnfinished(Connection connection, List<UUID> ids, RedeliveryWriter writer) throws SQLException {
+        String raise = RAISE_REVISIONS.formatted(inbox, UnfinishedRows.NEW_REVISION, InboxRow.COLUMNS);
+        try (InboxEventLoader loader = new InboxEventLoader(config)) {
+            for (List<UUID> batch : UnfinishedRows.batches(ids, BATCH_ROWS)) {
+                List<InboxRow> rows = Sql.list(
+                                connection,
+                                raise,
+                                InboxRow::read,
+                                subscription.name(),
+                                Sql.array(connection, "uuid", batch, id -> id))
+                        .stream()
+                        .sorted(Comparator.comparing(InboxRow::place))
+                        .toList();
+                List<Optional<StoredEvent>> events = loader.load(connection, rows);
+                for (int i = 0; i < rows.size(); i++) {
+                    // Sent without its event, a pending row would die. The router or a recovery may still have the
+                    // event.
+                    if (events.get(i).isPresent() || rows.get(i).isDead()) {
+                        writer.add(rows.get(i), events.get(i));
+                    } else {
+                        unreadable++;
+                    }
+                }
+                writer.flush();
+            }
+        }
+    }
+
+    private void sendUnhandled(
+            Connection connection, TimeWindow window, Set<String> undelivered, RedeliveryWriter writer)
+            throws SQLException {
+        try (RawEventScan scan = new RawEventScan(config, subscription)) {
+            long omitted = scan.read(window, events -> {
+                List<Event> delivered = events.stream()
+                        .filter(event -> !undelivered.contains(event.row().id().toString()))
+                        .toList();
+                for (List<Event> batch : UnfinishedRows.batches(delivered, BATCH_ROWS)) {
+                    open(connection, selectUnhandled(connection, batch), writer);
+                }
+            });
+            unreadable += omitted;
+        }
+    }
+
+    private List<Event> selectUnhandled(Connection connection, List<Event> events) throws SQLException {
+        Map<UUID, Boolean> isInOutbox = Sql.map(
+                connection,
+                FIND_UNHANDLED.formatted(tables.qualified(tables.outbox()), inbox),
+                UUID.class,
+                row -> row.getBoolean(2),
+                Sql.array(connection, "uuid", events, event -> event.row().id()),
+                subscription.name());
+        List<Event> selected = events.stream()
+                .filter(event -> isInOutbox.getOrDefault(event.row().id(), false))
+                .toList();
+        unhandled += selected.size();
+        notInOutbox += isInOutbox.size() - selected.size();
+        return selected;
+    }
+
+    /** Creates pending inbox rows, which keep newer events of their keys waiting, and sends their events. */
+    private void open(Connection connection, List<Event> events, RedeliveryWriter writer) throws SQLException {
+        if (dryRun || events.isEmpty()) {
+            return;
+        }
+
+        List<InboxRow> rows = events.stream().map(Event::row).toList();
+        Map<UUID, Integer> revisions = Sql.map(
+                connection,
+                INSERT.formatted(inbox, UnfinishedRows.NEW_REVISION, tables.qualified("lock_key")),
+                UUID.class,
+                row -> row.getInt(2),
+                subscription.name(),
+                config.ceSource(),
+                Sql.array(connection, "uuid", rows, InboxRow::id),
+                Sql.array(connection, "text", rows, InboxRow::name),
+                Sql.array(connection, "text", rows, InboxRow::orderingKey),
+                Sql.array(connection, "integer", rows, InboxRow::rawPartition),
+                Sql.array(connection, "bigint", rows, InboxRow::rawOffset),
+                Sql.array(connection, "bigint", rows, row -> row.place().packed()),
+                subscription.name());
+        for (Event event : events) {
+            Integer revision = revisions.get(event.row().id());
+            if (revision != null) {
+                writer.add(event.row().withRevision(revision), Optional.of(event.content()));
+            }
+        }
+        writer.flush();
+    }
+}

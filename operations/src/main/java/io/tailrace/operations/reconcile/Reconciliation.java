@@ -1,0 +1,73 @@
+package io.tailrace.operations.reconcile;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.postgres.Sql;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Sends the unfinished commands and subscription events of one source again. It can be interrupted and repeated, and
+ * the parts may run meanwhile: the executor's claim lets each row take effect once. Thread-safe.
+ */
+public final class Reconciliation {
+
+    private static final String SLOT_EXISTS =
+            "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ? AND database = current_database())";
+
+    /**
+     * The counts of one channel.
+     *
+     * @param pending pending rows that were sent again
+     * @param dead dead rows that were sent to have their dead letter written
+     * @param unhandled events that had no inbox row, and were sent
+     * @param notInOutbox events that neither inbox nor outbox has: lost by the database, or written by {@code emit}
+     * @param unreadable events whose payload was not found
+     */
+    public record Counts(String channel, long pending, long dead, long unhandled, long notInOutbox, long unreadable) {}
+
+    private final TailraceConfig config;
+
+    /** @param config restricted to one source */
+    public Reconciliation(TailraceConfig config) {
+        this.config = config;
+    }
+
+    /**
+     * Sends the rows and returns without waiting for their handlers.
+     *
+     * @param since the commit time from which events without an inbox row are sent; empty to send none of them
+     * @param dryRun whether to count only
+     * @throws StartRefused if the slot is missing
+     * @throws io.tailrace.operations.OperationFailedException if a server fails; repeat the call
+     */
+    public List<Counts> run(Optional<Instant> since, boolean dryRun) {
+        OperatorDatabase database = new OperatorDatabase(config.source());
+        if (!dryRun
+                && !database.call(
+                        "finding the slot", connection -> Sql.isTrue(connection, SLOT_EXISTS, config.slot()))) {
+            throw new StartRefused(
+                    "Slot %s is missing, so commands cannot reach the router. First run: tailrace engine recover --from-table"
+                            .formatted(config.slot()));
+        }
+
+        List<Counts> counts = new ArrayList<>();
+        counts.add(new CommandReconciler(config.source(), dryRun).run());
+        Set<String> undelivered = since.isEmpty() || config.subscriptions().isEmpty()
+                ? Set.of()
+                : new DeadLetterAdmin(config).rowIds(Topics.EVENTS);
+        Optional<TimeWindow> window = since.map(start -> new TimeWindow(start, Instant.MAX));
+        for (SubscriptionConfig subscription : config.subscriptions()) {
+            counts.add(new InboxReconciler(config, subscription, dryRun).run(window, undelivered));
+        }
+        return List.copyOf(counts);
+    }
+}

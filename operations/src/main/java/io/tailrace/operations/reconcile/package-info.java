@@ -1,0 +1,10 @@
+/**
+ * Makes Kafka agree with the tables after either has lost data, by sending every unfinished row again.
+ *
+ * <p>Upkeep sends only rows that are long overdue, and trusts the rest of Kafka's state. An operator starts this work,
+ * as docs/run/failover.md describes.
+ */
+@NullMarked
+package io.tailrace.operations.reconcile;
+
+import org.jspecify.annotations.NullMarked;
