@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that no row is lost or duplicated when the primary crashes and a standby with a synchronized slot is promoted. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class FailoverTest {
 
     private static final String DATABASE = "app";

@@ -17,6 +17,11 @@ public final class InProcessCli {
 
     /** Returns all output of a verb that must succeed. The arguments are separated by spaces. */
     public static String run(String arguments, Path config) {
+        return run(arguments, config, 0);
+    }
+
+    /** Returns all output of a verb that must end with this exit code. */
+    public static String run(String arguments, Path config, int expectedExitCode) {
         List<String> all = new ArrayList<>(List.of(arguments.split(" ")));
         all.addAll(List.of("--config", config.toString()));
         StringWriter output = new StringWriter();
@@ -28,7 +33,7 @@ public final class InProcessCli {
                 .execute(all.toArray(String[]::new));
         assertThat(exitCode)
                 .withFailMessage("`%s` exited with code %d: %s", arguments, exitCode, output)
-                .isZero();
+                .isEqualTo(expectedExitCode);
         return output.toString();
     }
 

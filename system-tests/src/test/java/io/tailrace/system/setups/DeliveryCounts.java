@@ -10,10 +10,10 @@ import java.util.Set;
  * Counts missing, duplicate and out-of-order deliveries. A row is written as {@code <key>/<number>}, and the numbers of
  * a key ascend.
  */
-record DeliveryCounts(int rows, int missing, int duplicates, int outOfOrder) {
+public record DeliveryCounts(int rows, int missing, int duplicates, int outOfOrder) {
 
     /** An unexpected row counts as a duplicate. */
-    static DeliveryCounts of(Set<String> expected, List<String> arrived) {
+    public static DeliveryCounts of(Set<String> expected, List<String> arrived) {
         Set<String> missing = new HashSet<>(expected);
         Map<String, Integer> highest = new HashMap<>();
         int duplicates = 0;

@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Provides the role names and code blocks of docs/run/rights.md, so that tests run the documented grants. */
-final class RightsPage {
+public final class RightsPage {
 
     static final String APPLICATION = "shop_app";
     static final String OWNER = "tailrace_owner";
@@ -25,7 +25,7 @@ final class RightsPage {
     private RightsPage() {}
 
     /** The first code block under a heading. */
-    static String codeBlock(String heading) throws IOException {
+    public static String codeBlock(String heading) throws IOException {
         Matcher block = Pattern.compile("(?ms)^#+ " + Pattern.quote(heading) + "$.*?^```\\w+\n(.*?)^```")
                 .matcher(Files.readString(Path.of("../docs/run/rights.md")));
         assertThat(block.find()).as("a block under the heading '%s'", heading).isTrue();

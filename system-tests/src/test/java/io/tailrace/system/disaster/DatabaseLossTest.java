@@ -1,0 +1,338 @@
+package io.tailrace.system.disaster;
+
+import static io.tailrace.runtime.parts.PartType.ENGINE;
+import static io.tailrace.runtime.parts.PartType.EXECUTOR;
+import static io.tailrace.system.disaster.Databases.sql;
+import static io.tailrace.system.disaster.Installation.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.Health;
+import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.system.disaster.Shop.Behaviour;
+import io.tailrace.system.setups.DeliveryCounts;
+import io.tailrace.system.setups.PostgresVersions;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Follows the page through failovers and a restore under load. These keys show the commits that are lost:
+ *
+ * <pre>
+ * key        in the surviving copy     in the lost commits
+ * running    not handled               completed
+ * retrying   waits for a retry         completed
+ * doomed     waits for a retry         dead, stops the key
+ * cancelled  scheduled                 cancelled
+ * stopped    dead, stops the key       replayed and completed (if Kafka can be ahead)
+ * lost       absent                    inserted and completed (the same)
+ * orphan     absent                    inserted, waits for a retry (the same)
+ * </pre>
+ */
+@RealParts
+class DatabaseLossTest {
+
+    @TempDir
+    Path directory;
+
+    @Test
+    @Tag("ci")
+    void failoverWithSlot(Stack stack) throws Exception {
+        try (Databases databases = new Databases(directory, EmbeddedPostgres::builder)) {
+            failOverWithSlot(stack, databases, "Failover with the slot");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void failoverToSynchronousStandbyKeepsEveryGuarantee(Stack stack) throws Exception {
+        try (Databases databases = new Databases(directory, EmbeddedPostgres::builder);
+                Installation installation = install(stack, databases)) {
+            EmbeddedPostgres standby = prepareStandby(databases);
+            sql(databases.primary)
+                    .execute("ALTER SYSTEM SET synchronous_standby_names = 'walreceiver'", "SELECT pg_reload_conf()");
+            awaitUntil(
+                    "the standby is synchronous",
+                    () -> sql(databases.primary)
+                                    .number("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'")
+                            == 1);
+            writeSurvivingRows(installation);
+            installation.shop.release();
+            installation.shop.awaitLoadHandled();
+
+            promote(installation, databases, standby).step("Unless the standby was synchronous");
+
+            Outcome outcome = finish(installation, "Failover to a synchronous standby");
+            assertThat(outcome.subscription().outOfOrder() + outcome.commands().outOfOrder())
+                    .isZero();
+            assertThat(outcome.lostRows()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {15, 16, 17})
+    @Tag("long")
+    void failoverOnOlderVersion(int major, Stack stack) throws Exception {
+        PostgresVersions.Binaries binaries = PostgresVersions.fetch(major, directory);
+        try (URLClassLoader loader = binaries.loader();
+                Databases databases = new Databases(
+                        directory, () -> EmbeddedPostgres.builder().version(binaries.version(), loader))) {
+            if (major >= 17) {
+                failOverWithSlot(stack, databases, "Failover with the slot, PostgreSQL " + major);
+            } else {
+                failOverWithoutSlot(stack, databases, "Failover without the slot, PostgreSQL " + major);
+            }
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void restoreToEarlierTime(Stack stack) throws Exception {
+        try (Databases databases = new Databases(directory, EmbeddedPostgres::builder);
+                Installation installation = install(stack, databases)) {
+            Shop shop = installation.shop;
+            databases.takeBaseBackup();
+            writeSurvivingRows(installation);
+            String time = shop.database.texts("SELECT clock_timestamp()::text").get(0);
+            finishRows(installation);
+            publishRows(installation);
+            String lostEvent = shop.database
+                    .texts("SELECT id FROM tailrace.outbox WHERE ordering_key = 'lost'")
+                    .get(0);
+            String lostCommand = shop.database
+                    .texts("SELECT id FROM tailrace.internal_command WHERE ordering_key = 'lost'")
+                    .get(0);
+
+            Procedure page = new Procedure("Restore to an earlier time");
+            page.step("Stop applications, engines and executors");
+            shop.stopLoad();
+            installation.stop(ENGINE, EXECUTOR);
+            page.step("recovery.signal");
+            databases.restoreTo(time);
+            page.step("reports");
+            assertRefusal(installation, page);
+            installation.run(page.command());
+            page.step("reconcile");
+            installation.run(page.command());
+            page.step("Start the parts and applications");
+            page.end();
+            repairHandlers(shop);
+            installation.start();
+            shop.startLoad();
+            // An application that did not advance its sequences.
+            shop.database.execute("""
+                    INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload) VALUES ('%s', 'sales.placed', 'reused', '{"n":1}');
+                    INSERT INTO tailrace.internal_command (id, command_name, ordering_key, payload) VALUES ('%s', 'work', 'reused', '{"n":1}')
+                    """.formatted(lostEvent, lostCommand));
+
+            assertLostRows(installation, finish(installation, "Restore to an earlier time"));
+            assertThat(TopicReader.on(stack.bootstrapServers()).read(stack.namespace() + ".events.sales"))
+                    .filteredOn(record -> lostEvent.equals(TopicReader.header(record, "ce_id")))
+                    .as("events with the reused id")
+                    .hasSize(2);
+        }
+    }
+
+    private void failOverWithSlot(Stack stack, Databases databases, String title) throws Exception {
+        try (Installation installation = install(stack, databases)) {
+            EmbeddedPostgres standby = prepareStandby(databases);
+            writeSurvivingRows(installation);
+            databases.cutReplication(standby);
+            finishRows(installation);
+
+            Procedure page = promote(installation, databases, standby);
+            assertThat(installation.shop.effects(Shop.BILLING)).doesNotContain("running/1");
+            page.step("reconcile");
+            installation.run(page.command());
+            page.end();
+
+            Outcome outcome = finish(installation, title);
+            assertThat(outcome.lostRows()).isEmpty();
+            discardDeadLettersOfLostAttempts(installation);
+        }
+    }
+
+    /** Crashes the primary, and takes the steps until the engine streams from the standby. */
+    private static Procedure promote(Installation installation, Databases databases, EmbeddedPostgres standby)
+            throws Exception {
+        databases.primary.stopImmediate();
+        Procedure page = new Procedure("Failover with the slot");
+        page.step("The parts wait");
+        installation.awaitState(ENGINE, Health.State.WAITING);
+        installation.awaitState(EXECUTOR, Health.State.WAITING);
+        repairHandlers(installation.shop);
+        sql(standby).execute(page.command());
+        page.step("RESET");
+        sql(standby).execute(page.command(), page.command());
+        page.step("Point `source.host` to the new primary");
+        databases.pointTo(standby);
+        installation.run(page.command());
+        installation.awaitState(ENGINE, Health.State.READY);
+        return page;
+    }
+
+    private static EmbeddedPostgres prepareStandby(Databases databases) throws Exception {
+        Procedure page = new Procedure("Prepare a standby");
+        page.step("On the standby", "`dbname`");
+        EmbeddedPostgres standby = databases.startStandby(page.settings());
+        page.step("On the primary");
+        sql(databases.primary).execute(page.command(), page.command());
+        page.step("returns true on the standby");
+        String query = page.command();
+        awaitUntil("the slot is synchronized", () -> {
+            // Otherwise the primary's slot advances only every 15 s, and the standby looks every 30 s.
+            sql(databases.primary).execute("SELECT pg_log_standby_snapshot()");
+            sql(standby).execute("SELECT pg_reload_conf()");
+            return "t".equals(sql(standby).texts(query).get(0));
+        });
+        page.end();
+        return standby;
+    }
+
+    private void failOverWithoutSlot(Stack stack, Databases databases, String title) throws Exception {
+        try (Installation installation = install(stack, databases)) {
+            EmbeddedPostgres standby = databases.startStandby("primary_slot_name = 'standby_1'\n");
+            writeSurvivingRows(installation);
+            databases.cutReplication(standby);
+            finishRows(installation);
+            publishRows(installation);
+            databases.primary.stopImmediate();
+
+            Procedure page = new Procedure("Failover without the slot");
+            page.step("on the standby");
+            sql(standby).execute(page.command());
+            page.step("Stop engines and executors", "point `source.host` to the new primary");
+            installation.stop(ENGINE, EXECUTOR);
+            databases.pointTo(standby);
+            installation.shop.write("uncaptured", 1, 2);
+            assertRefusal(installation, page);
+            page.step("Recover");
+            installation.run(page.command());
+            page.step("reconcile", "start the parts");
+            installation.run(page.command());
+            page.end();
+            repairHandlers(installation.shop);
+            installation.start();
+
+            assertLostRows(installation, finish(installation, title));
+        }
+    }
+
+    private Installation install(Stack stack, Databases databases) throws Exception {
+        Installation installation = new Installation(directory, databases, stack.namespace(), stack.bootstrapServers());
+        try {
+            installation.start();
+            installation.shop.write("first", 1);
+            return installation;
+        } catch (Exception | AssertionError e) {
+            installation.close();
+            throw e;
+        }
+    }
+
+    private static void writeSurvivingRows(Installation installation) throws Exception {
+        Shop shop = installation.shop;
+        shop.startLoad();
+        shop.set("stopped", Behaviour.REJECT);
+        shop.set("retrying", Behaviour.FAIL);
+        shop.set("doomed", Behaviour.FAIL);
+        shop.set("running", Behaviour.HOLD);
+        for (String key : List.of("running", "stopped", "retrying", "doomed")) {
+            shop.write(key, 1, 2);
+        }
+        for (String key : List.of("stopped", "retrying", "doomed")) {
+            shop.awaitRows(key, 2, "place IS NOT NULL");
+        }
+        shop.awaitRows("stopped", 1, "announced_at IS NOT NULL");
+        shop.schedule("cancelled", 4);
+    }
+
+    /** Makes the commits that need no engine, and that the database will lose. */
+    private static void finishRows(Installation installation) throws Exception {
+        Shop shop = installation.shop;
+        shop.database.execute(
+                "SELECT tailrace.cancel_command(id) FROM tailrace.internal_command WHERE ordering_key = 'cancelled'");
+        shop.release();
+        shop.set("retrying", Behaviour.SUCCEED);
+        shop.set("doomed", Behaviour.REJECT);
+        shop.awaitHandled("running", 2);
+        shop.awaitHandled("retrying", 2);
+        installation.awaitDeadLetters("doomed");
+    }
+
+    /** Makes the commits that reach Kafka, and that the database will lose. */
+    private static void publishRows(Installation installation) throws Exception {
+        Shop shop = installation.shop;
+        shop.set("orphan", Behaviour.FAIL);
+        shop.write("orphan", 1);
+        shop.write("lost", 1);
+        shop.set("stopped", Behaviour.SUCCEED);
+        installation.replay("stopped");
+        shop.awaitHandled("stopped", 2);
+        shop.awaitHandled("lost", 1);
+        shop.awaitRows("orphan", 1, "attempts > 0");
+        shop.awaitLoadHandled();
+    }
+
+    private static void repairHandlers(Shop shop) {
+        List.of("stopped", "retrying", "doomed", "orphan").forEach(key -> shop.set(key, Behaviour.SUCCEED));
+    }
+
+    private static void assertRefusal(Installation installation, Procedure page) throws Exception {
+        assertThat(installation.run(page.command(), 1)).contains(page.report());
+        assertThat(installation.engineRefusal()).contains(page.report());
+        assertThat(installation.run("tailrace reconcile", 3)).contains("engine recover");
+    }
+
+    /** Checks that the stopped key is still stopped, replays its dead letters, and compares all rows. */
+    private static Outcome finish(Installation installation, String title) throws Exception {
+        Shop shop = installation.shop;
+        shop.write("stopped", 3);
+        shop.awaitLoadHandled();
+        shop.stopLoad();
+        shop.awaitRows("stopped", 3, "status <> 'COMPLETED' AND place IS NOT NULL");
+        installation.replay("stopped");
+
+        Outcome outcome = Outcome.await(title, installation, "sales");
+        assertThat(outcome.destinations())
+                .isEqualTo(new DeliveryCounts(outcome.destinations().rows(), 0, 0, 0));
+        for (DeliveryCounts handled : List.of(outcome.subscription(), outcome.commands())) {
+            assertThat(handled.missing()).as("missing effects").isZero();
+            assertThat(handled.duplicates()).as("doubled effects").isZero();
+        }
+        assertThat(outcome.openCommands()).isZero();
+        assertThat(shop.effects(Shop.COMMANDS)).contains("cancelled/1");
+        return outcome;
+    }
+
+    private static void assertLostRows(Installation installation, Outcome outcome) throws Exception {
+        assertThat(outcome.lostRows()).contains("lost/1", "orphan/1");
+        awaitUntil(
+                "the waiting event is handled",
+                () -> installation.shop.effects(Shop.BILLING).contains("orphan/1"));
+        assertThat(installation.shop.effects(Shop.BILLING)).doesNotContain("lost/1");
+        awaitUntil(
+                "the waiting command is a dead letter",
+                () -> installation.deadLetters(Shop.COMMANDS).stream()
+                        .anyMatch(letter -> letter.reason().equals("row-gone")
+                                && letter.orderingKey().filter("orphan"::equals).isPresent()));
+        discardDeadLettersOfLostAttempts(installation);
+    }
+
+    private static void discardDeadLettersOfLostAttempts(Installation installation) throws Exception {
+        installation.awaitDeadLetters("doomed");
+        installation.run("tailrace dlq discard --key doomed --why lost");
+        for (String channel : Shop.CHANNELS) {
+            assertThat(installation.deadLetters(channel))
+                    .allMatch(letter -> letter.reason().equals("row-gone"));
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package io.tailrace.system.disaster;
+
+import static io.tailrace.system.disaster.Installation.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.Health;
+import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.runtime.parts.PartType;
+import io.tailrace.system.disaster.Shop.Behaviour;
+import io.tailrace.system.setups.DeliveryCounts;
+import io.tailrace.testkit.KafkaServer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Follows the page after the broker was replaced by an empty one, under load. The router keeps its state directory, in
+ * which an event waits for a forbidden destination.
+ */
+class KafkaLossTest {
+
+    private EmbeddedBroker broker;
+    private Databases databases;
+    private Installation installation;
+    private Shop shop;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        broker = startBroker(0);
+        forbidStockEvents();
+        databases = new Databases(directory, EmbeddedPostgres::builder);
+        installation = new Installation(directory, databases, "shop", broker.bootstrapServers());
+        shop = installation.shop;
+        installation.start();
+        shop.startLoad();
+        shop.writeStockEvent("waiting");
+    }
+
+    @AfterEach
+    void stop() {
+        installation.close();
+        databases.close();
+        broker.close();
+    }
+
+    @Test
+    @Tag("ci")
+    void lossWhilePartsAreStopped() throws Exception {
+        blockKeys("stopped", "retrying");
+        installation.stop(PartType.values());
+        replaceBroker();
+
+        Procedure page = recover();
+        reconcile(page);
+        finish("Kafka's data is lost", "stopped", "retrying");
+    }
+
+    /** The second loss takes the only record of the epoch in Kafka, while rows of that epoch wait. */
+    @Test
+    @Tag("long")
+    void twoLossesWhilePartsRun() throws Exception {
+        blockKeys("stopped-1", "doomed");
+        replaceBroker();
+        installation.awaitState(PartType.ENGINE, Health.State.FAILED);
+        awaitUntil(
+                "the router is not ready",
+                () -> !installation.health(PartType.ROUTER).isReady());
+        Procedure page = recover();
+        discardRepublishedRow("doomed");
+        reconcile(page);
+
+        shop.awaitLoadHandled();
+        blockKeys("stopped-2", "retrying");
+        shop.stopLoad();
+        replaceBroker();
+        page = recover();
+        shop.startLoad();
+        reconcile(page);
+        shop.set("stopped-1", Behaviour.SUCCEED);
+        installation.replay("stopped-1");
+        finish("Kafka's data is lost twice", "stopped-2", "retrying");
+    }
+
+    /** Leaves a dead row and a failing one in both channels, each with a row behind it. */
+    private void blockKeys(String stopped, String retrying) throws Exception {
+        shop.awaitLoadHandled();
+        shop.set(stopped, Behaviour.REJECT);
+        shop.set(retrying, Behaviour.FAIL);
+        for (String key : List.of(stopped, retrying)) {
+            shop.write(key, 1, 2);
+            shop.awaitRows(key, 2, "place IS NOT NULL");
+        }
+        shop.awaitRows(stopped, 1, "announced_at IS NOT NULL");
+        shop.schedule(retrying + "-later", 3);
+    }
+
+    /** Takes the steps up to the start of the parts. */
+    private Procedure recover() throws Exception {
+        Procedure page = new Procedure("Kafka's data is lost");
+        page.step("Stop all parts");
+        installation.stop(PartType.values());
+        assertThat(installation.run(page.command(), 1)).contains(page.report());
+        assertThat(installation.engineRefusal()).contains(page.report());
+        page.step("Count the rows");
+        assertThat(installation.run(page.command())).contains("0 records in the raw topic");
+        installation.run(page.command());
+        page.step("Remove `from: latest`", "Start the parts");
+        installation.removeFromLatest();
+        installation.start();
+        return page;
+    }
+
+    private void reconcile(Procedure page) throws Exception {
+        page.step("reconcile");
+        installation.run(page.command());
+        page.end();
+    }
+
+    /** The event has a new offset in the raw topic, and its old place in the inbox. */
+    private void discardRepublishedRow(String key) throws Exception {
+        shop.set(key, Behaviour.REJECT);
+        installation.awaitDeadLetters(key);
+        shop.set(key, Behaviour.SUCCEED);
+        installation.run("tailrace dlq discard --key " + key + " --why test");
+        shop.awaitHandled(key, 2);
+    }
+
+    private void finish(String title, String stopped, String retrying) throws Exception {
+        shop.write(stopped, 3);
+        shop.write(retrying, 3);
+        shop.awaitLoadHandled();
+        shop.stopLoad();
+        shop.awaitRows(stopped, 3, "status <> 'COMPLETED' AND place IS NOT NULL");
+        shop.set(stopped, Behaviour.SUCCEED);
+        shop.set(retrying, Behaviour.SUCCEED);
+        installation.replay(stopped);
+        // A second copy of the waiting event would arrive before this one.
+        shop.database.execute(
+                "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('stock.moved', 'waiting', '{\"n\":2}')");
+        try (Admin admin = admin()) {
+            awaitUntil(
+                    "the destination exists",
+                    () -> admin.listTopics().names().get().contains("shop.events.stock"));
+        }
+
+        Outcome outcome = Outcome.await(title, installation, "sales", "stock");
+        for (DeliveryCounts counts : List.of(outcome.destinations(), outcome.subscription(), outcome.commands())) {
+            assertThat(counts).isEqualTo(new DeliveryCounts(counts.rows(), 0, 0, 0));
+        }
+        assertThat(outcome.openCommands()).isZero();
+        for (String channel : Shop.CHANNELS) {
+            assertThat(installation.deadLetters(channel)).isEmpty();
+        }
+    }
+
+    private void replaceBroker() {
+        int port = broker.port();
+        broker.close();
+        broker = startBroker(port);
+    }
+
+    private static EmbeddedBroker startBroker(int port) {
+        return EmbeddedBroker.builder()
+                .port(port)
+                .setting("authorizer.class.name", KafkaServer.AUTHORIZER)
+                .setting("allow.everyone.if.no.acl.found", "true")
+                .start();
+    }
+
+    private void forbidStockEvents() throws Exception {
+        ResourcePattern topic = new ResourcePattern(ResourceType.TOPIC, "shop.events.stock", PatternType.LITERAL);
+        try (Admin admin = admin()) {
+            admin.createTopics(List.of(new NewTopic(topic.name(), 1, (short) 1)))
+                    .all()
+                    .get();
+            admin.createAcls(List.of(
+                            new AclBinding(
+                                    topic,
+                                    new AccessControlEntry("User:*", "*", AclOperation.ALL, AclPermissionType.ALLOW)),
+                            new AclBinding(
+                                    topic,
+                                    new AccessControlEntry("User:*", "*", AclOperation.WRITE, AclPermissionType.DENY))))
+                    .all()
+                    .get();
+        }
+    }
+
+    private Admin admin() {
+        return Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()));
+    }
+}
