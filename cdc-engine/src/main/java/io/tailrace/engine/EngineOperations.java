@@ -1,17 +1,17 @@
 package io.tailrace.engine;
 
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.PreflightCheck;
+import io.tailrace.engine.preflight.PreflightCheck.Problem;
+import io.tailrace.engine.preflight.PreflightResult;
+import io.tailrace.engine.preflight.SourceState;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.recovery.GapRecovery;
 import io.tailrace.engine.recovery.RecoveryReport;
 import io.tailrace.engine.recovery.RecoveryRequest;
-import io.tailrace.engine.source.PreflightCheck;
-import io.tailrace.engine.source.PreflightCheck.Problem;
-import io.tailrace.engine.source.PreflightResult;
 import io.tailrace.engine.source.SourceConnections;
 import io.tailrace.engine.source.SourceDatabase;
-import io.tailrace.engine.source.SourceState;
-import io.tailrace.engine.source.WalPosition;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.List;

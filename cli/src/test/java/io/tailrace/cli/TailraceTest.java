@@ -3,7 +3,7 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.CliRunner.CliResult;
-import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import java.io.IOException;
 import java.nio.file.Files;

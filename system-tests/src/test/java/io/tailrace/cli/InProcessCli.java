@@ -2,7 +2,7 @@ package io.tailrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.contract.config.TailraceConfig;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,6 +1,6 @@
 package io.tailrace.engine.debezium;
 
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.WalPosition;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;

@@ -5,7 +5,7 @@ import io.debezium.engine.DebeziumEngine;
 import io.debezium.engine.RecordChangeEvent;
 import io.debezium.engine.format.ChangeEventFormat;
 import io.tailrace.contract.Daemons;
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.WalPosition;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

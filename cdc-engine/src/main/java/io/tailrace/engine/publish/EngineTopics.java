@@ -8,7 +8,7 @@ import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.WalPosition;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

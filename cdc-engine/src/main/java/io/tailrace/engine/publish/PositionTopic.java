@@ -8,7 +8,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.WalPosition;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

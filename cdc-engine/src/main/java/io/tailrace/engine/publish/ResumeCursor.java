@@ -1,8 +1,8 @@
 package io.tailrace.engine.publish;
 
 import io.tailrace.engine.debezium.WalLocation;
-import io.tailrace.engine.source.Lsn;
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.Lsn;
+import io.tailrace.engine.position.WalPosition;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -2,9 +2,9 @@ package io.tailrace.engine.recovery;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tailrace.engine.source.Lsn;
-import io.tailrace.engine.source.PreflightResult;
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.Lsn;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.PreflightResult;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;

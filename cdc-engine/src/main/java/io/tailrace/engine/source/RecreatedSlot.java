@@ -2,6 +2,7 @@ package io.tailrace.engine.source;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.engine.position.Lsn;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,5 +1,7 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.engine.position.Lsn;
+import io.tailrace.engine.position.WalPosition;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;

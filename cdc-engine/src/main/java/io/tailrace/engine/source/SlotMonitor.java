@@ -1,6 +1,7 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.Daemons;
+import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Publication;
 import java.sql.Connection;

@@ -2,10 +2,14 @@ package io.tailrace.engine.source;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.source.SourceState.Owner;
-import io.tailrace.engine.source.SourceState.Slot;
-import io.tailrace.engine.source.SourceState.TimelineSwitch;
-import io.tailrace.engine.source.SourceState.TransactionStatus;
+import io.tailrace.engine.position.Lsn;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.PreflightCheck;
+import io.tailrace.engine.preflight.SourceState;
+import io.tailrace.engine.preflight.SourceState.Owner;
+import io.tailrace.engine.preflight.SourceState.Slot;
+import io.tailrace.engine.preflight.SourceState.TimelineSwitch;
+import io.tailrace.engine.preflight.SourceState.TransactionStatus;
 import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Publication;
 import java.nio.charset.StandardCharsets;

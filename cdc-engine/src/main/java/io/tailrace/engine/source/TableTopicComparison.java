@@ -3,6 +3,7 @@ package io.tailrace.engine.source;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;

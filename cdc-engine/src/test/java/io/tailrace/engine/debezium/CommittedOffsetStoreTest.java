@@ -2,7 +2,7 @@ package io.tailrace.engine.debezium;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.WalPosition;
 import io.tailrace.testkit.PersianLocale;
 import org.junit.jupiter.api.Test;
 

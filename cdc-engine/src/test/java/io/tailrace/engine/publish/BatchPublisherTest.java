@@ -12,7 +12,7 @@ import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.mapping.CaptureSettings;
 import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.mapping.RecordSizeLimit;
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.WalPosition;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Clock;

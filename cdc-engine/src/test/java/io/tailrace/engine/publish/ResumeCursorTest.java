@@ -3,7 +3,7 @@ package io.tailrace.engine.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.engine.debezium.WalLocation;
-import io.tailrace.engine.source.WalPosition;
+import io.tailrace.engine.position.WalPosition;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tailrace.cli.dev;
 
-import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;

@@ -1,7 +1,7 @@
 package io.tailrace.cli.runtime;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.Part;

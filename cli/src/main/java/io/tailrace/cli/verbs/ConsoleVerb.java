@@ -1,6 +1,6 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.RunningConsole;

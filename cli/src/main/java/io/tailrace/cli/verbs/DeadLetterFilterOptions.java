@@ -1,6 +1,6 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

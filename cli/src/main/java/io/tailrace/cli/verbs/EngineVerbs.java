@@ -1,6 +1,6 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;

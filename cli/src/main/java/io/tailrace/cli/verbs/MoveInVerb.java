@@ -1,10 +1,10 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.ServerProbe;
-import io.tailrace.cli.config.SingleSourceOption;
 import io.tailrace.cli.movein.ChangeOver;
 import io.tailrace.cli.movein.ConnectorConfig;
+import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.cli.options.ServerProbe;
+import io.tailrace.cli.options.SingleSourceOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.TailraceConfig;

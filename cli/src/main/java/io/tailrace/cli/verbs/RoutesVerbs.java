@@ -2,8 +2,8 @@ package io.tailrace.cli.verbs;
 
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.TopicTail;
-import io.tailrace.cli.config.ConfigOption;
-import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;

@@ -1,6 +1,6 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.MultiSourceOption;
+import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.HandlerJars;
 import io.tailrace.cli.runtime.RunningConsole;

@@ -1,7 +1,7 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.cli.config.MultiSourceOption;
-import io.tailrace.cli.config.ServerProbe;
+import io.tailrace.cli.options.MultiSourceOption;
+import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.StartRefused;

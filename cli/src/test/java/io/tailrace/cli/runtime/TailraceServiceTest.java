@@ -3,7 +3,7 @@ package io.tailrace.cli.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.cli.config.ConfigOption;
+import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.testkit.RealParts;

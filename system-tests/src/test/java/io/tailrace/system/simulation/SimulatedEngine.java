@@ -1,7 +1,7 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.publish.ResumeCursor;
-import io.tailrace.engine.source.WalPosition;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import java.util.ArrayList;
 import java.util.Collections;

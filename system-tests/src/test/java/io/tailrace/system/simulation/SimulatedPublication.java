@@ -1,8 +1,8 @@
 package io.tailrace.system.simulation;
 
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.engine.source.PreflightCheck.Problem;
-import io.tailrace.engine.source.SimulatedPreflight;
+import io.tailrace.engine.preflight.PreflightCheck.Problem;
+import io.tailrace.engine.preflight.SimulatedPreflight;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import io.tailrace.schema.Ownership;
 import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;

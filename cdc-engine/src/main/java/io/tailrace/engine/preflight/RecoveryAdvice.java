@@ -1,4 +1,6 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.preflight;
+
+import io.tailrace.engine.position.Lsn;
 
 /**
  * Builds the advice at the end of a refusal message: the LSN range of the gap, the possible losses and the recovery

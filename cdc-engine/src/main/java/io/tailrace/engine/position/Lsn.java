@@ -1,4 +1,4 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.position;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

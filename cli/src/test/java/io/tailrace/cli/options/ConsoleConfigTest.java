@@ -1,4 +1,4 @@
-package io.tailrace.cli.config;
+package io.tailrace.cli.options;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

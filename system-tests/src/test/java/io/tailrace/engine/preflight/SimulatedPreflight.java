@@ -1,9 +1,10 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.preflight;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.source.PreflightCheck.Problem;
-import io.tailrace.engine.source.SourceState.Owner;
-import io.tailrace.engine.source.SourceState.Slot;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.PreflightCheck.Problem;
+import io.tailrace.engine.preflight.SourceState.Owner;
+import io.tailrace.engine.preflight.SourceState.Slot;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Publication;
 import java.sql.Connection;

@@ -1,13 +1,14 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.preflight;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.source.PreflightCheck.Problem;
-import io.tailrace.engine.source.SourceState.Owner;
-import io.tailrace.engine.source.SourceState.Slot;
-import io.tailrace.engine.source.SourceState.TimelineSwitch;
-import io.tailrace.engine.source.WalPosition.ResourceIds;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.position.WalPosition.ResourceIds;
+import io.tailrace.engine.preflight.PreflightCheck.Problem;
+import io.tailrace.engine.preflight.SourceState.Owner;
+import io.tailrace.engine.preflight.SourceState.Slot;
+import io.tailrace.engine.preflight.SourceState.TimelineSwitch;
 import io.tailrace.schema.Publication;
 import io.tailrace.schema.Publication.Table;
 import java.util.List;

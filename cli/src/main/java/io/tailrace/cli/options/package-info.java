@@ -1,5 +1,5 @@
 /** Finds the configuration file, chooses sources, and checks that the configured servers answer. */
 @NullMarked
-package io.tailrace.cli.config;
+package io.tailrace.cli.options;
 
 import org.jspecify.annotations.NullMarked;

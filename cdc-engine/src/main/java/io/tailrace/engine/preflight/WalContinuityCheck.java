@@ -1,12 +1,14 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.preflight;
 
-import static io.tailrace.engine.source.PreflightCheck.refusal;
+import static io.tailrace.engine.preflight.PreflightCheck.refusal;
 
-import io.tailrace.engine.source.PreflightCheck.GapKind;
-import io.tailrace.engine.source.PreflightCheck.Problem;
-import io.tailrace.engine.source.SourceState.Owner;
-import io.tailrace.engine.source.SourceState.Slot;
-import io.tailrace.engine.source.SourceState.TransactionStatus;
+import io.tailrace.engine.position.Lsn;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.PreflightCheck.GapKind;
+import io.tailrace.engine.preflight.PreflightCheck.Problem;
+import io.tailrace.engine.preflight.SourceState.Owner;
+import io.tailrace.engine.preflight.SourceState.Slot;
+import io.tailrace.engine.preflight.SourceState.TransactionStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package io.tailrace.cli.config;
+package io.tailrace.cli.options;
 
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.SourceConfig;

@@ -1,4 +1,4 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.position;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;

@@ -1,9 +1,9 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.preflight;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.source.PreflightCheck.GapKind;
-import io.tailrace.engine.source.PreflightCheck.Problem;
-import io.tailrace.engine.source.SourceState.Slot;
+import io.tailrace.engine.preflight.PreflightCheck.GapKind;
+import io.tailrace.engine.preflight.PreflightCheck.Problem;
+import io.tailrace.engine.preflight.SourceState.Slot;
 import io.tailrace.schema.Publication;
 import io.tailrace.schema.Publication.Table;
 import io.tailrace.schema.PublicationCheck;

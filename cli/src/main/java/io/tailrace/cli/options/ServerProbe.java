@@ -1,4 +1,4 @@
-package io.tailrace.cli.config;
+package io.tailrace.cli.options;
 
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;

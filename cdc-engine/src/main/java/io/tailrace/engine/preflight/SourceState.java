@@ -1,4 +1,4 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.preflight;
 
 import io.tailrace.schema.Publication;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.position;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -149,7 +149,7 @@ public record WalPosition(
     }
 
     /** Whether the position is inside a transaction with rows whose commit has not been read yet. */
-    boolean isInRowTransaction() {
+    public boolean isInRowTransaction() {
         return txId != NO_TRANSACTION && rowsLsn == UNKNOWN_LSN;
     }
 

@@ -1,10 +1,12 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.preflight;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.source.SourceState.Owner;
-import io.tailrace.engine.source.SourceState.Slot;
-import io.tailrace.engine.source.WalPosition.ResourceIds;
+import io.tailrace.engine.position.Lsn;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.position.WalPosition.ResourceIds;
+import io.tailrace.engine.preflight.SourceState.Owner;
+import io.tailrace.engine.preflight.SourceState.Slot;
 import io.tailrace.schema.Publication;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,7 +120,7 @@ public record PreflightCheck(
     }
 
     /** Changes whenever the publication is altered; empty if it is missing. */
-    String publicationVersion(Optional<Publication> publication) {
+    public String publicationVersion(Optional<Publication> publication) {
         return publication.map(publicationRules()::version).orElse("");
     }
 

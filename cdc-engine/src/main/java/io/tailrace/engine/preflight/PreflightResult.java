@@ -1,10 +1,12 @@
-package io.tailrace.engine.source;
+package io.tailrace.engine.preflight;
 
-import io.tailrace.engine.source.PreflightCheck.GapKind;
-import io.tailrace.engine.source.PreflightCheck.Problem;
-import io.tailrace.engine.source.SourceState.Owner;
-import io.tailrace.engine.source.SourceState.Slot;
-import io.tailrace.engine.source.WalPosition.ResourceIds;
+import io.tailrace.engine.position.Lsn;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.position.WalPosition.ResourceIds;
+import io.tailrace.engine.preflight.PreflightCheck.GapKind;
+import io.tailrace.engine.preflight.PreflightCheck.Problem;
+import io.tailrace.engine.preflight.SourceState.Owner;
+import io.tailrace.engine.preflight.SourceState.Slot;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
