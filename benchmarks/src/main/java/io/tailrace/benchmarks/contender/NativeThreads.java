@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Reads the CPU time of the JVM's compiler and garbage collector threads from {@code /proc}. Works only on Linux. */
+/** Reads the CPU time of the JVM's compiler and garbage collector threads, and of ended child processes. Works only on Linux. */
 final class NativeThreads {
 
     private static final Path TASKS = Path.of("/proc/self/task");

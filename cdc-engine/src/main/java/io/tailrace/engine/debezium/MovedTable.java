@@ -8,7 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that decides which records Debezium makes of an outbox table's rows. Stored in the database as JSON.
+ * The EventRouter settings of an outbox table that {@code db move-in} took over from a Debezium connector. They decide
+ * which records its rows become. Stored in the database as JSON.
  *
  * @param changeTopic the table's topic before routing, from which schemas are named
  * @param logicalName the value for Debezium's context headers; null if they are off

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The summary of a recovery that is shown to the operator.
+ * The figures and notes of a recovery, which the command line prints.
  *
  * @param refusals why an engine was refused; empty if it would have started
  * @param gapFrom the LSN up to which rows were certainly captured, or "unknown"

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the partitions assigned to this consumer and commits their offsets.
+ * Tracks the partitions assigned to this consumer, commits their offsets, and detects a crash of their previous owner.
  *
  * <p>Before reading a partition, the consumer commits offset metadata that marks it as owned. A clean release clears
  * the mark. A mark found on assignment therefore means that the previous owner crashed or was expelled from the group.

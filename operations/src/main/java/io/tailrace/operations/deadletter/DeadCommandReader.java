@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads the state of the command rows that belong to dead letters. Takes no locks. */
+/** Reads the state of the command rows that belong to dead letters, and counts the newer rows that have completed. Takes no locks. */
 final class DeadCommandReader {
 
     /**

@@ -1,7 +1,7 @@
 package io.tailrace.operations.deadletter;
 
 /**
- * An ordering key that is stopped until its dead letter is replayed, skipped or discarded.
+ * How many rows a dead letter blocks by stopping its key, and whether it can be skipped.
  *
  * @param blockedRows the number of newer rows blocked behind the dead row
  * @param isHead whether the dead row is the first of its key; only then can it be skipped

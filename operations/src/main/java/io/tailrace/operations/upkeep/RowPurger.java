@@ -18,9 +18,9 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Deletes the finished rows of one table once they are old enough and the engine has read them. Deletes up to 1,000
- * rows per transaction, and fewer after a timeout. Needs an auto-commit connection and takes row locks. Not
- * thread-safe.
+ * Deletes the finished rows of one table once they are old enough and the engine has read them, and cancels
+ * expired dead commands. Deletes up to 1,000 rows per transaction, and fewer after a timeout. Needs an auto-commit
+ * connection and takes row locks. Not thread-safe.
  */
 public final class RowPurger {
 
