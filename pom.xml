@@ -814,7 +814,8 @@
       </properties>
     </profile>
 
-    <!-- -Ppublish: adds sources and Javadoc to the libraries, and skips the tests -->
+    <!-- -Ppublish: adds sources and Javadoc to the libraries, and skips the tests. For Maven Central, the owner must add
+         url, licenses, developers and scm to this pom and the BOM, and provide a verified namespace and a signing key. -->
     <profile>
       <id>publish</id>
       <properties>
