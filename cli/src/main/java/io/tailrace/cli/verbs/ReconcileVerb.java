@@ -5,6 +5,7 @@ import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.reconcile.Reconciliation;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +19,8 @@ import picocli.CommandLine.Option;
         name = "reconcile",
         description = {
             "Send unfinished rows again after PostgreSQL or Kafka lost data.",
-            "Safe to interrupt and repeat. If the engine refuses to start, recover it first."
+            "Safe to interrupt and repeat. If the engine refuses to start, recover it first.",
+            "If applications write meanwhile, a new command can pass a waiting one of its key that is due at the same time."
         },
         footer = {
             "  tailrace reconcile --since 2h --dry-run",
@@ -39,7 +41,8 @@ public final class ReconcileVerb extends Verb.OnOneSource {
             converter = TimeWindowOptions.TimeConverter.class,
             description =
                     "Also send the events without an inbox row that were committed since an instant or an age (2h)."
-                            + " This includes events from before a subscription or its pattern began, and those that the router discarded.")
+                            + " This includes events from before a subscription or its pattern began, and those that the router discarded."
+                            + " Choose a time before every event that is still unhandled, or newer ones overtake it.")
     private @Nullable Instant since;
 
     @Option(names = "--dry-run", description = "Count the rows; nothing is written.")
@@ -53,7 +56,7 @@ public final class ReconcileVerb extends Verb.OnOneSource {
         TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
         List<Reconciliation.Counts> counts;
         try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
-            counts = new Reconciliation(loadedConfig).run(Optional.ofNullable(since), dryRun);
+            counts = new Reconciliation(loadedConfig, Clock.systemUTC()).run(Optional.ofNullable(since), dryRun);
             counts.forEach(each ->
                     log.add("%s: %s sent".formatted(each.channel(), each.pending() + each.dead() + each.unhandled())));
             log.complete();

@@ -18,7 +18,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -78,9 +77,8 @@ final class InboxReconciler {
 
     /**
      * @param window the commit times in which to look for events without an inbox row
-     * @param undelivered the ids of the router's dead letters, which have not reached any subscription
      */
-    Reconciliation.Counts run(Optional<TimeWindow> window, Set<String> undelivered) {
+    Reconciliation.Counts run(Optional<TimeWindow> window, UndeliveredEvents undelivered) {
         OperatorDatabase database = new OperatorDatabase(config.source());
         UnfinishedRows rows =
                 UnfinishedRows.read(database, FIND.formatted(inbox), subscription.name(), config.ceSource());
@@ -127,12 +125,12 @@ final class InboxReconciler {
     }
 
     private void sendUnhandled(
-            Connection connection, TimeWindow window, Set<String> undelivered, RedeliveryWriter writer)
+            Connection connection, TimeWindow window, UndeliveredEvents undelivered, RedeliveryWriter writer)
             throws SQLException {
         try (RawEventScan scan = new RawEventScan(config, subscription)) {
             long omitted = scan.read(window, events -> {
                 List<Event> delivered = events.stream()
-                        .filter(event -> !undelivered.contains(event.row().id().toString()))
+                        .filter(event -> !undelivered.contains(event.row()))
                         .toList();
                 for (List<Event> batch : UnfinishedRows.batches(delivered, BATCH_ROWS)) {
                     open(connection, selectUnhandled(connection, batch), writer);

@@ -3,16 +3,16 @@ package io.tailrace.operations.reconcile;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
-import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.postgres.Sql;
+import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Sends the unfinished commands and subscription events of one source again. It can be interrupted and repeated, and
@@ -35,10 +35,12 @@ public final class Reconciliation {
     public record Counts(String channel, long pending, long dead, long unhandled, long notInOutbox, long unreadable) {}
 
     private final TailraceConfig config;
+    private final Clock clock;
 
     /** @param config restricted to one source */
-    public Reconciliation(TailraceConfig config) {
+    public Reconciliation(TailraceConfig config, Clock clock) {
         this.config = config;
+        this.clock = clock;
     }
 
     /**
@@ -46,10 +48,11 @@ public final class Reconciliation {
      *
      * @param since the commit time from which events without an inbox row are sent; empty to send none of them
      * @param dryRun whether to count only
-     * @throws StartRefused if the slot is missing
+     * @throws StartRefused if the slot is missing, or the inbox does not reach back to {@code since}
      * @throws io.tailrace.operations.OperationFailedException if a server fails; repeat the call
      */
     public List<Counts> run(Optional<Instant> since, boolean dryRun) {
+        since.ifPresent(this::requireInInbox);
         OperatorDatabase database = new OperatorDatabase(config.source());
         if (!dryRun
                 && !database.call(
@@ -61,13 +64,25 @@ public final class Reconciliation {
 
         List<Counts> counts = new ArrayList<>();
         counts.add(new CommandReconciler(config.source(), dryRun).run());
-        Set<String> undelivered = since.isEmpty() || config.subscriptions().isEmpty()
-                ? Set.of()
-                : new DeadLetterAdmin(config).rowIds(Topics.EVENTS);
+        UndeliveredEvents undelivered =
+                since.isEmpty() || config.subscriptions().isEmpty()
+                        ? UndeliveredEvents.NONE
+                        : UndeliveredEvents.read(config);
         Optional<TimeWindow> window = since.map(start -> new TimeWindow(start, Instant.MAX));
         for (SubscriptionConfig subscription : config.subscriptions()) {
             counts.add(new InboxReconciler(config, subscription, dryRun).run(window, undelivered));
         }
         return List.copyOf(counts);
+    }
+
+    /** An event whose inbox row was purged would look unhandled. The margin allows for a purge during the run. */
+    private void requireInInbox(Instant since) {
+        Duration retention = config.retention().inbox();
+        Instant oldest = clock.instant().minus(retention.multipliedBy(9).dividedBy(10));
+        if (!config.subscriptions().isEmpty() && !retention.isZero() && since.isBefore(oldest)) {
+            throw new StartRefused(
+                    "Events before %s could be handled twice, because retention removes their inbox rows. Choose a later --since"
+                            .formatted(oldest.truncatedTo(ChronoUnit.SECONDS)));
+        }
     }
 }
