@@ -202,8 +202,8 @@ public final class ExecutorMetrics extends HandlerMetrics {
     }
 
     private Counter processedCounter(Processed key) {
-        return registry.counter(
-                PREFIX + "processed", commonTags.and("name", key.name(), "outcome", tagValue(key.outcome())));
+        var tags = commonTags.and("name", key.name(), "outcome", tagValue(key.outcome()));
+        return Counter.builder(PREFIX + "processed").tags(tags).register(registry);
     }
 
     private void age(String name, String description, DoubleSupplier seconds, String... tags) {

@@ -1,5 +1,6 @@
 package io.tailrace.executor.metrics;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
@@ -39,7 +40,11 @@ public class HandlerMetrics {
 
     public void recordDuration(String name, Duration duration) {
         durations
-                .computeIfAbsent(label(name), tag -> registry.timer(PREFIX + "duration", commonTags.and("name", tag)))
+                .computeIfAbsent(
+                        label(name),
+                        tag -> Timer.builder(PREFIX + "duration")
+                                .tags(commonTags.and("name", tag))
+                                .register(registry))
                 .record(duration);
     }
 
@@ -57,7 +62,7 @@ public class HandlerMetrics {
 
     final void count(String name, int amount, String... tags) {
         for (String each : MetricNames.withAlias(PREFIX + name)) {
-            registry.counter(each, commonTags.and(tags)).increment(amount);
+            Counter.builder(each).tags(commonTags.and(tags)).register(registry).increment(amount);
         }
     }
 
