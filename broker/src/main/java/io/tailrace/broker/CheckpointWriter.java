@@ -94,7 +94,7 @@ public final class CheckpointWriter implements AutoCloseable {
                 try {
                     group.save(admin);
                 } catch (AuthorizationException e) {
-                    LOG.debug("Not authorized to checkpoint group {}", group.group(), e);
+                    LOG.debug("Not authorized to back up the offsets of consumer group {}", group.group(), e);
                 } catch (InterruptException e) {
                     throw e;
                 } catch (RuntimeException e) {

@@ -7,7 +7,10 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
-/** Shows a consumer's progress past transaction markers. kafka-clients 3.9 lacks {@code ConsumerRecords.nextOffsets}. */
+/**
+ * Reads a Kafka consumer's current offsets, which also advance past transaction markers that yield no record.
+ * kafka-clients 3.9 lacks {@code ConsumerRecords.nextOffsets}.
+ */
 public final class ConsumerPositions {
 
     private ConsumerPositions() {}

@@ -264,7 +264,7 @@ public record GroupOffsetInitializer(
         writeState(topics, INITIALIZED);
         boolean atTheEarliest = startSpec instanceof OffsetSpec.EarliestSpec;
         LOG.info(
-                "Consumer group starts {}: group={} topics={} existingOffsetsToRead={}",
+                "Initial offsets committed; the consumer group starts {}: group={} topics={} existingOffsetsToRead={}",
                 atTheEarliest ? "at the earliest records" : "after the earliest records",
                 group,
                 topics,

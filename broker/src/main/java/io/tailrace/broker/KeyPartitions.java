@@ -24,8 +24,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * Maps keys to the original partitions of Tailrace's own topics. Writers and consumer groups ignore partitions that were added later, so
- * no key moves and the router's inputs stay co-partitioned with its stores. Immutable.
+ * Maps record keys to partitions by the original partition count of Tailrace's own topics. Writers and consumer groups
+ * ignore partitions that were added later, so no key moves and the router's inputs stay co-partitioned with its stores.
+ * Immutable.
  */
 public final class KeyPartitions {
 

@@ -74,7 +74,7 @@ public final class OffsetJournal {
                 checkpointDiscarded = true;
                 writable = false;
                 LOG.warn(
-                        "Expired offsets of the router cannot be restored without topic {}: {}{}",
+                        "The router cannot back up its offsets to topic {}, so they cannot be restored if Kafka expires them: {}{}",
                         journalPartition.topic(),
                         e.getMessage(),
                         KafkaErrors.advice(e));

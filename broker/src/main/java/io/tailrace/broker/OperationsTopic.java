@@ -13,7 +13,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A string key-value store on the compacted operations topic. Stateless.
+ * A string key-value store on the operations topic, a compacted Kafka topic for Tailrace's own bookkeeping. Stateless.
  *
  * <p>All values go to partition 0, so they stay ordered when partitions are added. Writes are not transactional, so
  * reads need not wait for other writers' open transactions.

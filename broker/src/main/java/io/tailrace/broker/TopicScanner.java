@@ -120,7 +120,7 @@ final class TopicScanner implements AutoCloseable {
                 timer.update();
                 if (timer.isExpired()) {
                     throw new TimeoutException(
-                            "%s was not read to its end at offset %s: no record arrived for %s s. A transaction is open, or the broker is down"
+                            "partition %s was not read to its end at offset %s: no record arrived for %s s. A transaction is open, or the broker is down"
                                     .formatted(partition, end, timeout.toSeconds()));
                 }
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);

@@ -18,7 +18,9 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** Searches a bounded part of a topic for one committed record. Not thread-safe. */
+/**
+ * Finds one committed record that matches a condition, reading only a limited amount of a Kafka topic. Not thread-safe.
+ */
 public final class TopicSearch implements AutoCloseable {
 
     /** The limit for each searched range. A record counts 500 bytes more than its value, for its headers. */

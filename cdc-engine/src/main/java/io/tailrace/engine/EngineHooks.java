@@ -5,7 +5,8 @@ import io.tailrace.engine.publish.ExternalProducer;
 import java.util.Optional;
 
 /**
- * The callbacks with which a program adapts the engine that it runs.
+ * The extension points of the engine: a callback for a stop that hangs, a batch listener and an external Kafka
+ * producer.
  *
  * @param halt called if Debezium still runs after the stop timeout. Debezium may then keep the slot regardless of the
  *     server's timeouts, so that another engine can take over only after this process exits.

@@ -225,7 +225,7 @@ final class EngineRun {
                 .ifPresent(rawProducer::commit);
         requireNoProblems(result.problems());
         result.failoverWarning()
-                .ifPresent(warning -> LOG.warn("The timeline has changed: {}: slot={}", warning, config.slot()));
+                .ifPresent(warning -> LOG.warn("PostgreSQL's timeline has changed: {}: slot={}", warning, config.slot()));
         WalPosition from = result.resumePosition().orElseThrow();
         // Committed before the first row. From now on a missing position counts as lost, and this version of the
         // publication is the baseline for detecting changes.

@@ -38,7 +38,7 @@ final class FailureMessages {
             return String.valueOf(e.getMessage());
         }
         if (!"42501".equals(e.getSQLState())) {
-            return "the database: " + e.getMessage();
+            return "a call to the database failed: " + e.getMessage();
         }
         if (String.valueOf(e.getMessage()).contains("pg_logical_emit_message")) {
             return ("The engine cannot write heartbeats: %s. As a superuser in database %s, run: GRANT EXECUTE ON FUNCTION "
@@ -70,7 +70,7 @@ final class FailureMessages {
         while (root.getCause() != null && root.getCause() != root) {
             root = root.getCause();
         }
-        return "the stream has ended: " + ErrorDetails.truncate(root.toString(), MAX_MESSAGE_BYTES)
+        return "the replication stream has ended: " + ErrorDetails.truncate(root.toString(), MAX_MESSAGE_BYTES)
                 + KafkaErrors.advice(cause.get());
     }
 }

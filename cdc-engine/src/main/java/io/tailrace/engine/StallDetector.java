@@ -100,7 +100,7 @@ final class StallDetector {
         }
         return nowNanos - suspectedSinceNanos > 2 * timeout.toNanos()
                 ? Optional.of(
-                        "the stream has stalled: nothing received for %d s although a heartbeat was written, and the walsender %s"
+                        "the stream has stalled: nothing received from PostgreSQL for %d s although a heartbeat was written, and the walsender %s"
                                 .formatted(
                                         sample.progressAge().toSeconds(),
                                         sample.slot().map(SlotStats::active).orElse(false) ? "waits" : "is gone"))

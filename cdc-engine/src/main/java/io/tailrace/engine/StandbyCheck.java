@@ -91,7 +91,7 @@ final class StandbyCheck {
             }
             return recordFailure(problems);
         } catch (SQLException e) {
-            return recordFailure("the database: " + e.getMessage());
+            return recordFailure("a call to the database failed: " + e.getMessage());
         } catch (StartRefused | KafkaException e) {
             return recordFailure(e.toString()) + KafkaErrors.advice(e);
         }

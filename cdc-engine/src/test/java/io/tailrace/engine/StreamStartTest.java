@@ -40,11 +40,11 @@ class StreamStartTest {
                 .contains("on another timeline");
 
         stack.execute(EngineFixture.dropSlotSql(config.slot()));
-        assertThat(streamUntilFailure(config, from)).startsWith("the stream has ended");
+        assertThat(streamUntilFailure(config, from)).startsWith("the replication stream has ended");
         assertThat(source.readState().slot()).as("Debezium creates no slot").isEmpty();
 
         stack.execute("SELECT pg_create_logical_replication_slot('" + config.slot() + "', 'pgoutput')");
-        assertThat(streamUntilFailure(config, from)).startsWith("the stream has ended");
+        assertThat(streamUntilFailure(config, from)).startsWith("the replication stream has ended");
     }
 
     @Test

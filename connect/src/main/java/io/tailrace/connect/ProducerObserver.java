@@ -10,8 +10,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a task the settings of the producer that Kafka Connect has created for it. Connect has no API for that, but
- * passes the settings to interceptors. This one changes no record.
+ * A producer interceptor that tells a Kafka Connect task the settings of the producer that Connect has created for it.
+ * Connect has no API for that, but passes the settings to interceptors. This one changes no record.
  */
 public final class ProducerObserver implements ProducerInterceptor<byte[], byte[]> {
 

@@ -82,7 +82,7 @@ record ProducerSettings(
                     e);
         } catch (TransactionalIdAuthorizationException e) {
             throw refusal(
-                    "The principal of tailrace.kafka.properties needs this task's transactional id. "
+                    "The principal of tailrace.kafka.properties needs permission to use this task's transactional id. "
                             + KafkaErrors.grantAdvice(
                                     kafka.bootstrapServers(), "Write", "--transactional-id " + transactionalId),
                     e);

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves a task's metrics and health once its port is free. A busy port must not stop capture, because the task's
- * predecessor on the same host may still hold it. Not thread-safe.
+ * Serves a Kafka Connect task's metrics and health over HTTP, retrying until the port is free. A busy port must not
+ * stop capture, because the task's predecessor on the same host may still hold it. Not thread-safe.
  */
 final class TaskMonitoring implements AutoCloseable {
 
@@ -41,7 +41,7 @@ final class TaskMonitoring implements AutoCloseable {
             server = MonitoringServer.start(config, metrics, () -> List.of(engine));
         } catch (StartRefused busy) {
             nextAttemptNanos = System.nanoTime() + RETRY_INTERVAL.toNanos();
-            LOG.warn("Capture continues without metrics, and tries the port again: {}", busy.getMessage());
+            LOG.warn("The HTTP port cannot be opened. Capture continues without metrics, and tries the port again: {}", busy.getMessage());
         }
     }
 

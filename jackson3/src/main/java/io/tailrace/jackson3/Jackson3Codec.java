@@ -21,7 +21,10 @@ import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.ValueInstantiationException;
 import tools.jackson.databind.module.SimpleModule;
 
-/** Reads payloads with Jackson 3. In a handler jar, declare a subclass that passes its mapper. Thread-safe. */
+/**
+ * Deserializes JSON payloads to the Java types of their handlers with Jackson 3. In a handler jar, declare a subclass
+ * that passes its mapper. Thread-safe.
+ */
 public class Jackson3Codec implements PayloadCodec {
 
     private final ObjectReader reader;

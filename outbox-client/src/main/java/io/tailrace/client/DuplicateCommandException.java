@@ -14,7 +14,7 @@ public final class DuplicateCommandException extends RuntimeException {
     private final boolean running;
 
     DuplicateCommandException(String dedupKey, UUID pending, boolean running) {
-        super("command %s is pending under dedup_key '%s'%s"
+        super("the new command is a duplicate and was not scheduled: command %s is pending under dedup_key '%s'%s"
                 .formatted(
                         pending,
                         dedupKey,

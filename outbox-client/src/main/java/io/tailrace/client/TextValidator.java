@@ -52,7 +52,7 @@ final class TextValidator {
 
     static RowName checkName(String field, String text, RowName.Verdict verdict) {
         return verdict.match(name -> name, problem -> {
-            throw new IllegalArgumentException("%s '%s' cannot be used: %s"
+            throw new IllegalArgumentException("%s '%s' cannot be used as the name of an event or command: %s"
                     .formatted(
                             field,
                             text.length() > RowName.MAX_LENGTH ? text.substring(0, RowName.MAX_LENGTH) + "…" : text,

@@ -25,6 +25,6 @@ public record Difference(String where, String what, String expected, String actu
 
     @Override
     public String toString() {
-        return "%s: %s is %s, expected %s. Fix: %s".formatted(where, what, actual, expected, fix);
+        return "schema mismatch in %s: %s is %s, expected %s. Fix: %s".formatted(where, what, actual, expected, fix);
     }
 }

@@ -6,7 +6,10 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** The rows of {@code schema_version}, highest version first. Decides which files a database needs. */
+/**
+ * The schema migrations already applied to a database, read from {@code schema_version}, highest version first. Decides
+ * which files a database needs.
+ */
 record MigrationHistory(List<Entry> entries) {
 
     record Entry(int version, String description, String checksum) {}

@@ -129,7 +129,7 @@ final class MigrationLock {
                 throw e;
             }
             throw new SQLException(
-                    "%s waited %d s for other sessions: %s. Fix: let them finish, or end them with SELECT pg_terminate_backend(pid) or ROLLBACK PREPARED; then migrate again"
+                    "%s waited %d s for other sessions to release their locks: %s. Fix: let them finish, or end them with SELECT pg_terminate_backend(pid) or ROLLBACK PREPARED; then migrate again"
                             .formatted(step, maxAttempts, describeAllBlockers()),
                     e.getSQLState(),
                     e);

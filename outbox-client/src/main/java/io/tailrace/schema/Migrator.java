@@ -214,7 +214,7 @@ final class Migrator {
             changes.add("created slot " + ownership.slot());
         }
         SchemaJdbc.run(connection, template.fillResource("source.sql"));
-        changes.add("wrote the owner: namespace %s, slot %s, publication %s"
+        changes.add("recorded the owner of the tables: namespace %s, slot %s, publication %s"
                 .formatted(ownership.namespace(), ownership.slot(), ownership.publication()));
     }
 

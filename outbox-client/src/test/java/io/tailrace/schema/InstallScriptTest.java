@@ -77,7 +77,7 @@ class InstallScriptTest {
                     .singleElement()
                     .asString()
                     .startsWith(
-                            "\"Schéma \"\"ß\"\" 'q' \\\".\"BEFEHLE ${x} 表\": default of column id is none, expected \"Schéma");
+                            "schema mismatch in \"Schéma \"\"ß\"\" 'q' \\\".\"BEFEHLE ${x} 表\": default of column id is none, expected \"Schéma");
         }
     }
 

@@ -62,7 +62,7 @@ class MigrateTest {
                         "applied R inserts",
                         "created publication " + owner.publication(),
                         "created slot " + owner.slot(),
-                        "wrote the owner: namespace %s, slot %s, publication %s"
+                        "recorded the owner of the tables: namespace %s, slot %s, publication %s"
                                 .formatted(owner.namespace(), owner.slot(), owner.publication()));
         assertThat(second.changed()).isFalse();
         assertThat(SchemaTestDatabase.differences(stack)).isEmpty();

@@ -189,7 +189,7 @@ public final class Sessions {
         } catch (SQLException e) {
             throw toConnectFailure(e, properties.getProperty("user", ""));
         } catch (RuntimeException interrupted) {
-            throw new SQLException("no connection: " + interrupted.getMessage(), "08001", interrupted);
+            throw new SQLException("cannot connect to PostgreSQL: " + interrupted.getMessage(), "08001", interrupted);
         }
     }
 

@@ -7,7 +7,10 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** Checks that the application has the optional libraries of engine and router. */
+/**
+ * Checks that the jars of the engine or router, and a matching Kafka client version, are on the application's class
+ * path.
+ */
 final class PartLibraries {
 
     /** Debezium and the router use internals of this Kafka release. */
@@ -25,7 +28,7 @@ final class PartLibraries {
 
     private static void require(ClassLoader loader, String resource, String artifact) {
         if (loader.getResource(resource) == null) {
-            throw new StartRefused("a selected part is missing: add the dependency io.tailrace:" + artifact);
+            throw new StartRefused("the engine or router is configured to run, but its library is missing: add the dependency io.tailrace:" + artifact);
         }
         Properties kafka = new Properties();
         try (InputStream in = loader.getResourceAsStream("kafka/kafka-version.properties")) {

@@ -5,7 +5,10 @@ import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 
-/** Flushes after a success, so that a constraint violation counts as the handler's failure. */
+/**
+ * Flushes the ORM session after a handler succeeds in a test, so that a constraint violation counts as the handler's
+ * failure.
+ */
 record FlushInterceptor(OrmSession session, int order) implements CommandInterceptor {
 
     /** The inner flush runs in the context that the application's interceptors set; the outer one covers their writes. */

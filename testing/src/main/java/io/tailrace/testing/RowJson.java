@@ -35,7 +35,7 @@ final class RowJson {
         try {
             return Map.copyOf(JSON.readValue(json, new TypeReference<Map<String, String>>() {}));
         } catch (JsonProcessingException e) {
-            throw new AssertionError("headers must be a JSON object of strings", e);
+            throw new AssertionError("the row's headers must be a JSON object of strings", e);
         }
     }
 }

@@ -22,7 +22,7 @@ public final class ByteReader {
         int version = readByte();
         if (version < 1 || version > maxVersion) {
             throw new UnusableStateException(
-                    "%s has layout %d, but this release supports 1 to %d: it was written by a newer release. Upgrade to that release"
+                    "the router's stored state cannot be read: %s has layout %d, but this release supports 1 to %d: it was written by a newer release. Upgrade to that release"
                             .formatted(description, version, maxVersion));
         }
         return this;
@@ -103,6 +103,6 @@ public final class ByteReader {
 
     private static UnusableStateException corruptValue() {
         return new UnusableStateException(
-                "a state store contains a corrupt value. Delete this instance's state directory; it is rebuilt from Kafka");
+                "a state store contains a corrupt value. Delete this router's state directory; it is rebuilt from Kafka");
     }
 }

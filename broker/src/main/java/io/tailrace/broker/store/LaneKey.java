@@ -71,7 +71,7 @@ public record LaneKey(String channel, String source, LaneType type, String key) 
 
     /** Decodes a key written by {@link #writeTo}. */
     public static LaneKey read(ByteReader in) {
-        LaneType type = in.readEnum(LaneType.values(), "a lane key has unknown type");
+        LaneType type = in.readEnum(LaneType.values(), "a key in the router's state store has unknown type");
         return new LaneKey(in.readString(), in.readString(), type, in.readString());
     }
 

@@ -45,6 +45,6 @@ public final class AbortableSocketFactory extends SocketFactory {
     }
 
     private static UnsupportedOperationException unsupported() {
-        return new UnsupportedOperationException("only unconnected sockets are supported");
+        return new UnsupportedOperationException("the engine's JDBC socket factory creates only unconnected sockets; call createSocket() without an address");
     }
 }

@@ -43,7 +43,7 @@ public final class CommittedOffsetStore implements OffsetBackingStore {
 
     @Override
     public Future<Map<ByteBuffer, ByteBuffer>> get(Collection<ByteBuffer> keys) {
-        WalPosition committed = Objects.requireNonNull(context, "the offset store was not configured")
+        WalPosition committed = Objects.requireNonNull(context, "Debezium read its offset store before configuring it")
                 .committed();
         Map<ByteBuffer, ByteBuffer> offsets = new HashMap<>();
         for (ByteBuffer key : keys) {

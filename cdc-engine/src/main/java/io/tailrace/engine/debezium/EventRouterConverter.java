@@ -27,7 +27,10 @@ import org.apache.kafka.connect.storage.SimpleHeaderConverter;
 import org.apache.kafka.connect.storage.StringConverter;
 import org.jspecify.annotations.Nullable;
 
-/** Runs Debezium's EventRouter and Kafka Connect's converters on the rows of a moved table. Not thread-safe. */
+/**
+ * Converts rows of an outbox table taken over from Debezium to the Kafka records that Debezium's EventRouter and Kafka
+ * Connect's converters would write. Not thread-safe.
+ */
 public final class EventRouterConverter {
 
     /** The converters that need no schema registry. */

@@ -63,7 +63,7 @@ record InterceptingConnection(ReplicationConnection delegate, ChangeQueue queue,
     @Override
     public void reconnect() {
         throw new IllegalStateException(
-                "reconnecting is not supported: Debezium needs it only for its resume search, which is disabled");
+                "Debezium tried to reopen its replication connection, which the engine does not support; only Debezium's search for a resume position needs that, and it is disabled");
     }
 
     @Override

@@ -43,7 +43,7 @@ public record MovedTable(
         try {
             return JSON.readValue(json, MovedTable.class);
         } catch (IOException e) {
-            throw new IllegalStateException("cannot read the definition of a moved table; upgrade the engine: " + e);
+            throw new IllegalStateException("cannot read the stored definition of an outbox table taken over from Debezium; upgrade the engine: " + e);
         }
     }
 
@@ -59,10 +59,10 @@ public record MovedTable(
         } catch (IOException e) {
             // The exception's message would quote row data.
             throw new IllegalArgumentException(
-                    "the row cannot be read: " + e.getClass().getSimpleName());
+                    "the row copied from a Debezium outbox table cannot be read as JSON: " + e.getClass().getSimpleName());
         }
         if (fields.isEmpty()) {
-            throw new IllegalArgumentException("the row was not written by the trigger of a moved table");
+            throw new IllegalArgumentException("the row was not written by the trigger that tailrace db move-in puts on a Debezium outbox table");
         }
         return fields;
     }

@@ -81,7 +81,7 @@ public final class WalConnectorTask extends PostgresConnectorTask {
     @Override
     public List<SourceRecord> doPoll() throws InterruptedException {
         drainDebeziumQueue();
-        List<WalChange> changes = Objects.requireNonNull(queue, "the task was polled before it was started")
+        List<WalChange> changes = Objects.requireNonNull(queue, "Debezium polled its connector task before starting it")
                 .take();
         if (changes.isEmpty() && idle) {
             return List.of();

@@ -4,7 +4,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 
 /**
- * Settings for mapping captured rows to raw records.
+ * The topic names, table names and header values that the engine needs to convert captured rows to Kafka records.
  *
  * @param ceSource value of the {@code ce_source} header
  * @param rawEvents topic for outbox rows

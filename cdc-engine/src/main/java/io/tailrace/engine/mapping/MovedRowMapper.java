@@ -16,8 +16,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps the outbox copy of a moved table's row to an event with {@link VerbatimHeaders}. WAL messages never come here,
- * because any role may be able to write them. Not thread-safe.
+ * Maps a row copied from an outbox table that was taken over from Debezium to an event that carries the finished Kafka
+ * record in {@link VerbatimHeaders}. WAL messages never come here, because any role may be able to write them. Not
+ * thread-safe.
  */
 final class MovedRowMapper {
 
@@ -71,6 +72,6 @@ final class MovedRowMapper {
         return new EventRouterConverter(
                 id,
                 MovedTable.fromJson(definition.orElseThrow(
-                        () -> new IllegalArgumentException("the row belongs to no table that was moved in"))));
+                        () -> new IllegalArgumentException("the row belongs to no table that was moved in from Debezium with tailrace db move-in"))));
     }
 }

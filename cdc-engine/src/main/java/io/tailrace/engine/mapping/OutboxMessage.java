@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a WAL message of the SQL function {@code emit}, in the format {@code v1 <lengths>;<values>}. Any role can
- * write such a message by hand, so invalid content never throws.
+ * Parses an event that the SQL function {@code emit} wrote as a WAL message, in the format {@code v1
+ * <lengths>;<values>}. Any role can write such a message by hand, so invalid content never throws.
  */
 final class OutboxMessage {
 

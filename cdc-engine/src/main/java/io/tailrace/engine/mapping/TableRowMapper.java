@@ -13,8 +13,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps outbox or command rows with a given column list to raw records. Events written by {@code emit} are mapped here
- * too.
+ * Converts rows inserted into the outbox or command table to Kafka records for the raw topics, given the table's column
+ * list. Events written by {@code emit} are mapped here too.
  *
  * <p>{@code run_at} is the only captured time column; the router needs it because it has no database. It is converted
  * here, because a bigint column would burden applications and not every PostgreSQL version publishes generated columns.

@@ -3,8 +3,8 @@ package io.tailrace.engine.preflight;
 import io.tailrace.engine.position.Lsn;
 
 /**
- * Builds the advice at the end of a refusal message: the LSN range of the gap, the possible losses and the recovery
- * commands.
+ * Builds the advice for an engine that refuses to start because of a gap in the WAL: the gap's LSN range, the possible
+ * losses and the recovery commands.
  */
 final class RecoveryAdvice {
 

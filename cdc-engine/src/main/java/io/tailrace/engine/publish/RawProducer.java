@@ -15,7 +15,8 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes raw records and positions to Kafka in transactions, as the only writer of its slot.
+ * Writes captured rows and the WAL position to Kafka in transactions, after fencing all earlier writers of the same
+ * replication slot.
  *
  * <p>Every writer first fences the slot's transactional id. An {@link ExternalProducer} has another id, which its
  * positions name, so that a successor fences that id too. Until a committed position names it, the external producer

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Publishes the rows that a recovery found missing, in Kafka transactions of limited size. It uses the same mapper as
- * the WAL stream. Not thread-safe.
+ * Publishes the table rows that {@code engine recover} found missing from Kafka, in transactions of limited size. It
+ * uses the same mapper as the WAL stream. Not thread-safe.
  */
 final class MissingRowPublisher {
 

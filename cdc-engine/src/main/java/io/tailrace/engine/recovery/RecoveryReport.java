@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The figures and notes of a recovery, which the command line prints.
+ * What {@code engine recover} prints for the operator: the WAL gap, the counts of rows missing from Kafka and
+ * published, and notes.
  *
  * @param refusals why an engine was refused; empty if it would have started
  * @param gapFrom the LSN up to which rows were certainly captured, or "unknown"

@@ -15,7 +15,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a recovery, from which the new position, the audit record and the operator's report are built.
+ * The internal result of {@code engine recover}, from which the new WAL position, the audit record and the operator's
+ * report are built.
  *
  * @param gapTo the LSN at which the gap ends
  * @param epochBefore the raw topics' epoch before the recovery
@@ -121,14 +122,14 @@ record RecoveryResult(
             }
             if (comparison.commands().inProgress() > 0) {
                 notes.add(
-                        ("%,d pending commands have no raw record, but have already reached an executor. They keep their places, "
+                        ("%,d pending commands have no raw record, but have already reached an executor. They keep their order within their keys, "
                                         + "and the router is notified of them")
                                 .formatted(comparison.commands().inProgress()));
             }
         }
         if (keptAt != null && !keepsPosition()) {
             notes.add(
-                    "the slot is kept for its events of emit: the engine resumes after the last row in the raw topics. Rows after %s are published twice only if their records were deleted"
+                    "the slot is kept for its WAL-only events of emit(): the engine resumes after the last row in the raw topics. Rows after %s are published twice only if their records were deleted"
                             .formatted(Lsn.format(gapTo)));
         }
         if (keepsPosition()) {
@@ -141,7 +142,7 @@ record RecoveryResult(
                             .formatted(preflight.gapFrom(), Lsn.format(gapTo)));
         }
         if (epoch() != epochBefore) {
-            notes.add("a raw topic was recreated, or may have been: the epoch is now %d (previously %d)"
+            notes.add("a raw topic was recreated, or may have been: the epoch is now %d (previously %d), so that new rows sort after old ones"
                     .formatted(epoch(), epochBefore));
         }
         return List.copyOf(notes);

@@ -6,7 +6,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 
-/** Looks up the definitions that {@code tailrace db move-in} has stored. */
+/** Looks up the EventRouter settings of the outbox tables that {@code tailrace db move-in} took over from Debezium. */
 @FunctionalInterface
 public interface MovedTables {
 
@@ -36,7 +36,7 @@ public interface MovedTables {
                 }
                 if (Sql.isTrue(connection, "SELECT true FROM " + table + " WHERE awaited_lsn IS NOT NULL")) {
                     throw new IllegalStateException(
-                            "capture waits until Debezium has published its last rows. If tailrace db move-in is not running, repeat it");
+                            "an outbox table is being taken over, and capture waits until Debezium has published its last rows. If tailrace db move-in is not running, repeat it");
                 }
                 return Sql.first(
                         connection,
@@ -44,7 +44,7 @@ public interface MovedTables {
                         row -> row.getString(1),
                         id);
             } catch (SQLException e) {
-                throw new IllegalStateException("cannot read " + table, e);
+                throw new IllegalStateException("cannot read the definitions of the outbox tables taken over from Debezium in " + table, e);
             }
         };
     }

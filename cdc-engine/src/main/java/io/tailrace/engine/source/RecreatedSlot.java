@@ -11,9 +11,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * A replication slot created by a recovery, with its exported snapshot. Transactions that committed before {@link
- * #startLsn()} are in the snapshot and later ones in the stream, never in both. Another session can import the snapshot
- * until this object is closed.
+ * A replication slot that {@code engine recover} has created, with its exported snapshot.
+ * Transactions that committed before {@link #startLsn()} are in the snapshot and later ones in the stream, never in
+ * both. Another session can import the snapshot until this object is closed.
  */
 public record RecreatedSlot(Connection connection, long startLsn, String snapshot) implements AutoCloseable {
 

@@ -7,7 +7,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 
-/** Queries the changes that a slot has not confirmed. Each call decodes them without consuming them, and needs an idle slot. */
+/**
+ * Inspects the WAL changes that a replication slot still holds because the engine has not confirmed them. Each call
+ * decodes them without consuming them, and needs an idle slot.
+ */
 public record SlotBacklog(String slot, String publication) {
 
     /** A message of pgoutput has 'M', a transactional flag (1 byte), LSN (8), prefix, NUL, length (4) and content. */

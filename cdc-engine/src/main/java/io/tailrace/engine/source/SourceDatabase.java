@@ -186,7 +186,7 @@ public final class SourceDatabase {
         String update = "UPDATE %s SET max_record_bytes = %s".formatted(table, bytes);
         if (larger > 0) {
             throw new StartRefused(
-                    ("The record size limit was lowered to %s bytes, and up to %s unread events of emit would lose their payload."
+                    ("The record size limit was lowered to %s bytes, and up to %s unread WAL-only events of emit() would lose their payload."
                                     + "\n  To keep them, restore topics.max-message-bytes, the raw topics' max.message.bytes and compression.type until the engine has caught up."
                                     + "\n  To give them up: %s")
                             .formatted(bytes, larger, update));

@@ -8,14 +8,17 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Reads the epochs in the places of waiting and dead rows. After the loss of Kafka's data, nothing else records them. */
+/**
+ * Finds the highest epoch, the count of raw topic recreations, in the sequence numbers that pending and dead rows have
+ * in PostgreSQL. After the loss of Kafka's data, nothing else records them.
+ */
 public final class StoredEpochs {
 
     private static final String HIGHEST_PLACE =
             "SELECT coalesce(max(place), 0) FROM %s WHERE place IS NOT NULL AND status IN ('PENDING', 'DEAD')";
 
-    private static final String UNREADABLE = "this role may not read %1$s, so its waiting rows were not checked. If the"
-            + " epoch was ever raised before, new rows can overtake them. The role needs: GRANT SELECT ON %1$s";
+    private static final String UNREADABLE = "this role may not read %1$s, so its waiting rows were not checked. If an earlier recovery raised the"
+            + " epoch (the count of raw topic recreations), new rows can overtake them. The role needs: GRANT SELECT ON %1$s";
 
     private StoredEpochs() {}
 

@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one mapping of the configuration file and collects its problems. Scalars declared in {@link ConfigKeys} are parsed on
- * construction, nested sections and lists on request; any other name is reported as unknown. Problems are not thrown,
- * so that all can be reported together.
+ * Reads one section of the YAML configuration and collects its validation errors. Scalars declared in
+ * {@link ConfigKeys} are parsed on construction, nested sections and lists on request; any other name is reported as
+ * unknown. Problems are not thrown, so that all can be reported together.
  */
 final class ConfigSection {
 

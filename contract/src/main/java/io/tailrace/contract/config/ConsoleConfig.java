@@ -30,7 +30,7 @@ public record ConsoleConfig(
         });
         if (!isLoopback(host) && users.isEmpty()) {
             throw new IllegalArgumentException(
-                    "a host other than a loopback address needs a login; add console.users, or set console.host to 127.0.0.1");
+                    "a console on a host other than a loopback address needs a login; add console.users, or set console.host to 127.0.0.1");
         }
     }
 

@@ -4,7 +4,7 @@ import io.tailrace.contract.record.OutboxMode;
 import java.util.Objects;
 
 /**
- * Configures how handlers write events.
+ * Configures whether handlers write their events as outbox rows or as WAL messages.
  *
  * @param mode as table rows or as WAL messages
  */

@@ -1,8 +1,9 @@
 package io.tailrace.contract.header;
 
 /**
- * The headers of a raw event that describes a finished Kafka record, which the router publishes verbatim. The event's
- * payload is the record's value. The engine writes such events for tables that were moved in from Debezium.
+ * The headers in which a captured event carries a finished Kafka record, so that the router publishes that record
+ * unchanged. The event's payload is the record's value. The engine writes such events for tables that were moved in
+ * from Debezium.
  */
 public final class VerbatimHeaders {
 

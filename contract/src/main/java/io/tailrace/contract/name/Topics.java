@@ -59,7 +59,7 @@ public record Topics(Namespace namespace) {
     public String redelivery(String channel) {
         if (channel.equals(EVENTS)) {
             throw new IllegalArgumentException(
-                    "events are attempted by the router itself and have no redelivery topic");
+                    "events have no redelivery topic, because the router retries them itself; only commands and subscriptions have one");
         }
         return prefixed(channel + ".redelivery");
     }

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Looks up the secret paths configured for an event or command name. Unlike routes, all matching patterns apply, so a
- * specific pattern cannot remove protection. Versions are ignored. A row with an invalid name gets all paths.
- * Immutable.
+ * Looks up which payload fields and headers are configured as secret for an event or command name. Unlike routes, all
+ * matching patterns apply, so a specific pattern cannot remove protection. Versions are ignored. A row with an invalid
+ * name gets all paths. Immutable.
  */
 public final class Secrets {
 

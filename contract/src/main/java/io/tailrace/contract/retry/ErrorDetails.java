@@ -98,7 +98,7 @@ public record ErrorDetails(String errorClass, String message, String stack) {
         }
         return next == null
                 ? out.toString()
-                : out.append("caused by one of the above, or by more than fits\n")
+                : out.append("further causes are omitted: they repeat or exceed the size limit\n")
                         .toString();
     }
 

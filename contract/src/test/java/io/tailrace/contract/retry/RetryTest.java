@@ -61,7 +61,7 @@ class RetryTest {
         };
         ErrorDetails details = ErrorDetails.of(cyclic);
         assertThat(details.message()).isEqualTo("a\ufffdb\ufffdc€");
-        assertThat(details.stack()).endsWith("caused by one of the above, or by more than fits\n");
+        assertThat(details.stack()).endsWith("further causes are omitted: they repeat or exceed the size limit\n");
         assertThat(ErrorDetails.of(new RuntimeException((String) null)).message())
                 .isEmpty();
         ErrorDetails huge = ErrorDetails.of(new RuntimeException("x".repeat(5_000_000)));

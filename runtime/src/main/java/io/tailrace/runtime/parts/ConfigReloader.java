@@ -153,7 +153,7 @@ public final class ConfigReloader implements AutoCloseable {
     private void apply(TailraceConfig next, boolean isRequested) {
         if (!next.redact().equals(running.redact())) {
             throw new StartRefused(
-                    "redact has changed, which requires a restart: until then the added paths are NOT hidden anywhere. "
+                    "the configuration section redact has changed, which requires a restart: until then the added secret fields are NOT hidden anywhere. "
                             + "Restart routers and executors, or revert redact to reload only the routes");
         }
         RouterConfig before = running.router();

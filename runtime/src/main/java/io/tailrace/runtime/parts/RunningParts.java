@@ -89,7 +89,7 @@ public final class RunningParts implements AutoCloseable {
         try {
             closing.get(closeTimeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            LOG.error("Parts did not close within {} s and are abandoned: {}", closeTimeout.toSeconds(), open);
+            LOG.error("Parts of this process (engine, router or executor) did not close within {} s of shutdown and are abandoned: {}", closeTimeout.toSeconds(), open);
         } catch (ExecutionException bug) {
             LOG.error("Failed to close the engine, router or executor of this process during shutdown", bug.getCause());
         } catch (InterruptedException interrupted) {

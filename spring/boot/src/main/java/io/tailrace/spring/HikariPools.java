@@ -7,7 +7,10 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
-/** Reads and controls the application's pool if it is HikariCP, an optional dependency. Other pools are left alone. */
+/**
+ * Reads and controls the application's JDBC connection pool if it is HikariCP, an optional dependency. Other pools are
+ * left alone.
+ */
 final class HikariPools {
     private static final boolean PRESENT =
             ClassUtils.isPresent("com.zaxxer.hikari.HikariDataSource", HikariPools.class.getClassLoader());

@@ -13,7 +13,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
-/** Converts an SSL bundle to Kafka's PEM properties, because Tailrace's configuration holds only text. */
+/** Converts a Spring Boot SSL bundle to Kafka's PEM properties, because Tailrace's configuration holds only text. */
 final class KafkaSslProperties {
     private KafkaSslProperties() {}
 

@@ -18,7 +18,10 @@ import org.springframework.security.authentication.AnonymousAuthenticationToken;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
 
-/** Builds the default origin from the libraries that the application has. */
+/**
+ * Spring configurations that take a new row's user and trace context from the security and tracing libraries on the
+ * class path.
+ */
 final class OriginConfigurations {
     private OriginConfigurations() {}
 

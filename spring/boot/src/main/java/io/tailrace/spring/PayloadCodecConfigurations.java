@@ -11,7 +11,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Reads payloads with the application's mapper. The first imported configuration that finds one wins. */
+/**
+ * Spring configurations that deserialize handlers' payloads with the application's Jackson 2 or 3 mapper. The first
+ * imported configuration that finds one wins.
+ */
 final class PayloadCodecConfigurations {
     private PayloadCodecConfigurations() {}
 

@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.UUID;
 import javax.sql.DataSource;
 
-/** Checks the application's pool at startup. Claims run on its connections, and treat a row that they cannot see as deleted. */
+/**
+ * Checks at startup that the application's connection pool reaches the source database and is large enough for the
+ * workers. Claims run on its connections, and treat a row that they cannot see as deleted.
+ */
 final class PoolCheck {
     private static final System.Logger LOG = System.getLogger(PoolCheck.class.getName());
     private static final String TRY_LOCK = "SELECT pg_catalog.pg_try_advisory_xact_lock(?)";

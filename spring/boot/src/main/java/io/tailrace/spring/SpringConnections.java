@@ -14,7 +14,8 @@ import org.springframework.boot.autoconfigure.service.connection.ConnectionDetai
 import org.springframework.boot.ssl.SslBundle;
 
 /**
- * Adds Boot's connection details to Tailrace's configuration. Public for the Boot 3 module only.
+ * Copies the PostgreSQL and Kafka addresses and credentials that Spring Boot knows into Tailrace's configuration.
+ * Public for the Boot 3 module only.
  *
  * <p>Details from Spring's properties apply if the file has no address. Any other details, such as a service connection,
  * replace the file's address and credentials, so that a test never reaches the servers of a production file.

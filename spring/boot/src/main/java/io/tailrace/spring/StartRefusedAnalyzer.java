@@ -4,7 +4,7 @@ import io.tailrace.contract.StartRefused;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Reports a refused start without a stack trace. */
+/** A Spring Boot failure analyzer that prints why Tailrace refused to start, without a stack trace. */
 final class StartRefusedAnalyzer extends AbstractFailureAnalyzer<StartRefused> {
     @Override
     protected FailureAnalysis analyze(Throwable failure, StartRefused cause) {

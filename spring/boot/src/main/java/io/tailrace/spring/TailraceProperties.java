@@ -5,7 +5,8 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties under {@code tailrace}. All other settings belong in the configuration file.
+ * The Spring Boot properties {@code tailrace.*}: whether Tailrace is enabled, its configuration file and the parts to
+ * run. All other settings belong in the configuration file.
  *
  * @param enabled whether to create Tailrace's beans
  * @param config a path or resource location of the configuration file

@@ -24,7 +24,10 @@ import org.springframework.core.io.FileSystemResource;
 import org.springframework.core.io.Resource;
 import org.springframework.util.ResourceUtils;
 
-/** Runs the parts of {@code tailrace.parts} with the application's handlers and meter registry. */
+/**
+ * Runs the engine, router or executor, as {@code tailrace.parts} selects, inside a Spring Boot application with its
+ * handlers and meter registry.
+ */
 @AutoConfiguration(after = TailraceHandlersAutoConfiguration.class)
 @ConditionalOnClass(Tailrace.class)
 @ConditionalOnBean(TailraceTemplate.class)

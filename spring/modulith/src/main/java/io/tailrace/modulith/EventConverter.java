@@ -23,8 +23,8 @@ import org.springframework.modulith.events.core.EventSerializer;
 import org.springframework.modulith.events.support.BrokerRouting;
 
 /**
- * Converts an application event to an outbox event. As in Modulith's Kafka module, the published event selects the
- * target, while expressions and headers read the mapped event. Thread-safe.
+ * Converts a Spring Modulith application event to an outbox event. As in Modulith's Kafka module, the published event
+ * selects the target, while expressions and headers read the mapped event. Thread-safe.
  */
 final class EventConverter {
     private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])");

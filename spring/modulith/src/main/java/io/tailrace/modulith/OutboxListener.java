@@ -12,7 +12,10 @@ import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.core.EventSerializer;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Writes each selected event to the outbox in the publisher's transaction. Thread-safe. */
+/**
+ * Writes each application event that Spring Modulith externalizes to the outbox, in the publisher's transaction.
+ * Thread-safe.
+ */
 final class OutboxListener implements ApplicationListener<ApplicationEvent>, Ordered, SmartInitializingSingleton {
     private final EventExternalizationConfiguration configuration;
 

@@ -23,7 +23,10 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Provides the beans of {@link AutoConfigureTailrace}. */
+/**
+ * Provides the beans with which Spring tests under {@link AutoConfigureTailrace} inspect events and run commands
+ * without Kafka.
+ */
 @AutoConfiguration
 class TailraceTestAutoConfiguration {
     @Bean
