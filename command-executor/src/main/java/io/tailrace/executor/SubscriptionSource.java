@@ -33,7 +33,10 @@ import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds the topics of one subscription, initializes their offsets, and has its workers read them. One thread calls it. */
+/**
+ * Finds the Kafka topics of one event subscription, initializes their offsets, and has its workers read them. One
+ * thread calls it.
+ */
 final class SubscriptionSource implements ChannelWorkers.RowSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionSource.class);

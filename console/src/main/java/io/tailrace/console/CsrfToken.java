@@ -7,7 +7,7 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A browser's random token. It is kept in a cookie, and each form repeats it. */
+/** A browser's random token against cross-site request forgery. It is kept in a cookie, and each form repeats it. */
 record CsrfToken(String value, boolean isNew) {
 
     static final String NAME = "tailrace_token";

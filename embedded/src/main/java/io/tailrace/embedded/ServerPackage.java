@@ -2,7 +2,7 @@ package io.tailrace.embedded;
 
 import java.util.Locale;
 
-/** The package {@code tailrace-servers}, which adds PostgreSQL and the Kafka broker to an installation. */
+/** Checks that the optional package {@code tailrace-servers}, with embedded PostgreSQL and Kafka, is installed. */
 public final class ServerPackage {
 
     private ServerPackage() {}

@@ -14,8 +14,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps at most one idle connection for each source, because a login costs the server more than most reads of the
- * console. Thread-safe.
+ * Caches at most one idle JDBC connection to each source database for the web console, because a login costs the server
+ * more than most reads. Thread-safe.
  */
 public final class ConsoleConnections implements AutoCloseable {
 

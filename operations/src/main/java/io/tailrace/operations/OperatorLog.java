@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log of who did what: one record for each action, in the operations topic. The key is {@code log/<uuid>}, and the
- * value has the tab-separated fields of {@link #record}. Thread-safe.
+ * Writes and reads the audit log of operators' actions, one Kafka record each in the operations topic. The key is
+ * {@code log/<uuid>}, and the value has the tab-separated fields of {@link #record}. Thread-safe.
  */
 public final class OperatorLog {
 

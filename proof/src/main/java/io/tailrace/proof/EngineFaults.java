@@ -17,7 +17,10 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** Runs engines up to a kill point and injects a {@link Fault} there. Not thread-safe. */
+/**
+ * Runs engine processes up to a chosen step of their work and injects a {@link Fault} there, for the crash test. Not
+ * thread-safe.
+ */
 final class EngineFaults {
 
     private static final String HEAP = "256m";

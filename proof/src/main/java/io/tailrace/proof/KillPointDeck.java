@@ -6,7 +6,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** Draws kill points in a seeded random order, so that all are used equally often. Not thread-safe. */
+/**
+ * Chooses the step at which a crash test next kills a process, in a seeded random order that uses all equally often.
+ * Not thread-safe.
+ */
 public final class KillPointDeck<P extends Comparable<P>> {
 
     private final List<P> all;

@@ -7,7 +7,10 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
 
-/** A flight recorder event that marks the measured interval and carries its result. */
+/**
+ * A Java Flight Recorder event that marks the interval in which a benchmark delivers its backlog, and carries the
+ * result.
+ */
 @Name(DrainEvent.NAME)
 @Label("Drain")
 @Category("Tailrace")

@@ -1,8 +1,8 @@
 package io.tailrace.benchmarks.contender;
 
 /**
- * Finds a row's number in its serialized payload. The number is ten digits between two tildes, which survives any JSON
- * escaping. No other part of a row contains a tilde.
+ * Extracts the sequence number of a benchmark row from its serialized payload. The number is ten digits between two
+ * tildes, which survives any JSON escaping. No other part of a row contains a tilde.
  */
 public final class RowNumber {
 

@@ -4,7 +4,7 @@ import io.tailrace.benchmarks.contender.CpuTimes;
 import java.util.Locale;
 
 /**
- * CPU time by process, in milliseconds.
+ * The CPU milliseconds that the JVM, PostgreSQL and the broker used during the console benchmark.
  *
  * @param jvm the console and the parts, with garbage collection and without the JIT compiler
  * @param compiler not part of the total, because it ends when the code is warm

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** A new console, and a client that requests its pages as browser tabs do. */
+/** Starts a web console and requests its pages as open browser tabs do, for the console benchmark. */
 final class ConsoleTabs implements AutoCloseable {
     /** The pauses of the console's script after an answer. */
     private static final Duration REFRESH = Duration.ofSeconds(5);

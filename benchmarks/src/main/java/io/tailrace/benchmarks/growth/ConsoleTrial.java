@@ -21,9 +21,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the console's answer times, its effect on a command drain, and its load. The drain's rate varies by more
- * than the console costs, so the cost is also measured directly, as CPU time. The parts are stopped for that, because
- * even the CPU time of idle parts varies by more. Single use.
+ * Measures the web console's response times, its CPU cost, and how much it slows the execution of a command backlog.
+ * The drain's rate varies by more than the console costs, so the cost is also measured directly, as CPU time. The parts
+ * are stopped for that, because even the CPU time of idle parts varies by more. Single use.
  */
 final class ConsoleTrial {
     static final String NAME = "CONSOLE";

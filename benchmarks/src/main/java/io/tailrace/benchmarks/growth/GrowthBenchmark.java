@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Measures each {@link GrowthItem} at its two sizes. */
+/** Measures how time and heap grow with the amount of data, by running each {@link GrowthItem} at two sizes. */
 @Command(
         name = "growth",
         description = "Measures time and heap at a usual size and at ten times that size.",

@@ -11,7 +11,9 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** Starts the servers and a {@link GrowthProcess}, and prints the table of each item as soon as it is measured. */
+/**
+ * Starts the servers and the measured JVM of the growth benchmark, and prints each workload's results as they arrive.
+ */
 final class GrowthLauncher {
     @Option(names = "--scale-down", description = "Divides all row counts by this number, 1 to 100.")
     private int divisor = 1;

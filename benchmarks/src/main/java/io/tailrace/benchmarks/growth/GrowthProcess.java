@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * Main class of the measured JVM. It reads the name of an item from each input line, and answers with the name and a
- * table whose lines are separated by tabs.
+ * Main class of the child JVM that runs and measures the workloads of the growth and console benchmarks. It reads the
+ * name of an item from each input line, and answers with the name and a table whose lines are separated by tabs.
  */
 record GrowthProcess(ServerAddresses servers, long postmaster, int divisor, Path directory, HeapMonitor heap) {
 

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Measures the steps of one item at one size, on a new database and new topics. Single use. */
+/** Measures the steps of one growth benchmark workload at one size, on a new database and new topics. Single use. */
 final class GrowthTrial {
 
     static final List<String> COLUMNS =

@@ -19,7 +19,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 
 /**
- * Moves a table from a running Debezium connector to Tailrace. Single use; a new instance continues an interrupted move.
+ * Moves the capture of an outbox table from a running Debezium connector to Tailrace. Single use; a new instance
+ * continues an interrupted move.
  *
  * <ol>
  * <li>The connector must confirm the current WAL position, which shows that it runs and has no backlog.

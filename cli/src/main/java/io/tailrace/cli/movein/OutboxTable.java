@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The application's table that a connector captures.
+ * The application's outbox table that a Debezium connector captures and Tailrace is to take over.
  *
  * @param qualified the name for SQL, quoted as PostgreSQL prints it
  * @param isMoved whether it has Tailrace's trigger

@@ -13,7 +13,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A web console with its own server. */
+/** A started web console, with its own HTTP server and URL. */
 public record RunningConsole(Console console, ConsoleServer server, String url) implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunningConsole.class);
 

@@ -7,7 +7,10 @@ import io.tailrace.cli.runtime.RunningConsole;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The {@code console} verb. It does not probe the servers, because operators need it most during an outage. */
+/**
+ * The {@code console} verb, which serves the web console. It does not probe the servers, because operators need it most
+ * during an outage.
+ */
 @Command(
         name = "console",
         description = "Serve the web console, until Ctrl-C or SIGTERM.",

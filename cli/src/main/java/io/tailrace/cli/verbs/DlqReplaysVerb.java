@@ -23,7 +23,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The {@code dlq replays} verb, and the work of {@code dlq replay --steps}. */
+/**
+ * The {@code dlq replays} verb, which lists, stops and continues background replays of dead letters. It also does the
+ * work of {@code dlq replay --steps}.
+ */
 @Command(
         name = "replays",
         description = "List, stop or continue the replays of `dlq replay --steps` and of the console.",

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The {@code keys} verb, which lists the ordering keys that wait. */
+/** The {@code keys} verb, which lists the ordering keys that have waiting rows, and why they wait. */
 @Command(
         name = "keys",
         description = "List the ordering keys that wait, and why.",

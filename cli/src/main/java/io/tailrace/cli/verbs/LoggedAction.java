@@ -13,8 +13,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Collects the results of a changing verb, and writes one entry to the {@link OperatorLog} when it is closed. Operator,
- * reason and target come from the verb's arguments. A dry run writes nothing. Not thread-safe.
+ * Collects the results of a verb that changes data, and writes one audit entry to the {@link OperatorLog} when closed.
+ * Operator, reason and target come from the verb's arguments. A dry run writes nothing. Not thread-safe.
  */
 final class LoggedAction implements AutoCloseable {
 

@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code db move-in} verb. */
+/** The {@code db move-in} verb, which takes over an outbox table from a running Debezium connector. */
 @Command(
         name = "move-in",
         description = "Take over an outbox table from a running Debezium connector with EventRouter. Can be repeated.",

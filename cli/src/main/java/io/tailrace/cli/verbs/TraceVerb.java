@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code trace} verb, which prints the way of one row through each channel. */
+/** The {@code trace} verb, which prints the delivery history of one event or command. */
 @Command(
         name = "trace",
         description = "Show the way of one event or command.",

@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The payload and metadata of an event, as passed to a claim. The inbox does not store them, so they come from Kafka
- * or, on the fast path, from the outbox.
+ * The payload and metadata of an event that a subscription's worker is about to lock and handle. The inbox does not
+ * store them, so they come from Kafka or, on the fast path, from the outbox.
  *
  * @param payload null if the event has none or the record omits it
  * @param payloadOmitted whether the payload must be loaded from the raw topic

@@ -8,7 +8,7 @@ import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The next action for a claimed row. */
+/** What a worker does next with a command or event that it has locked, such as retry it later or give it up. */
 public sealed interface RowDecision {
 
     /** The error to record, if any. */

@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.function.DoubleSupplier;
 
 /**
- * What it takes to run a row of commands, or of one subscription, on a given connection.
+ * Bundles the table, handlers and settings that a worker needs to run commands, or one subscription's events.
  *
  * @param clock used for snoozes
  * @param jitter uniform in [0, 1)

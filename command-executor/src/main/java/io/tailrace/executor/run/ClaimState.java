@@ -6,7 +6,10 @@ import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.RowTask;
 import org.jspecify.annotations.Nullable;
 
-/** The in-memory state of a row between two of its claims. A crash loses it, and the row runs again. One worker uses it at a time. */
+/**
+ * What a worker remembers in memory about a row between two tries to lock and run it. A crash loses it, and the row
+ * runs again. One worker uses it at a time.
+ */
 final class ClaimState {
 
     /** Consecutive serialization failures, deadlocks and outages. */

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The run of an external handler, from the commit of its lease until its result is stamped. The worker and the renewal
- * timer share it.
+ * Renews the lease on a command while its handler runs outside a database transaction. The worker and the renewal timer
+ * share it.
  *
  * <p>Renewal starts after a third of the lease and is retried until it succeeds. If the lease is lost or expires, the
  * handler is interrupted, because another worker may have the row. Renewal also stops for a handler that ignores its

@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims a due row and decides whether its handler runs. Thread-safe.
+ * Locks a due command or event in the database and decides whether its handler runs. Thread-safe.
  *
  * <p>A row whose handler crashes the process uses an attempt, so that it cannot cause an endless crash loop. The first
  * rows of a partition whose owner died are suspects; that first crash is not counted. A suspect gets a committed

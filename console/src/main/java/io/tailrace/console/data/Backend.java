@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * What all pages of a console share: the configuration, the dead letter index and the snapshots. One thread reads each
- * database for the lists. Thread-safe.
+ * The data that all console pages share: the configuration, the dead letter index and cached query results. One thread
+ * reads each database for the lists. Thread-safe.
  */
 public final class Backend implements AutoCloseable {
 

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last result of a read, shared by all viewers. It is read again in the background, and only when a page asks for
- * it. A slow read is repeated less often. Thread-safe.
+ * Caches the last result of a database or Kafka query for all viewers of the console. It is read again in the
+ * background, and only when a page asks for it. A slow read is repeated less often. Thread-safe.
  */
 public final class Snapshot<T> {
 

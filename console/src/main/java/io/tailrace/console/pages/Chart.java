@@ -14,7 +14,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.DoubleFunction;
 
-/** One value over the last hour, drawn as SVG. It is sampled only while a page shows it. Thread-safe. */
+/**
+ * An SVG chart of one value over the last hour, for the console's home page. It is sampled only while a page shows it.
+ * Thread-safe.
+ */
 final class Chart {
 
     private static final Duration HISTORY = Duration.ofHours(1);

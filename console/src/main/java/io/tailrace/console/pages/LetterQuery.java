@@ -18,7 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A selection of dead letters, as the parameters of an address, as a filter, and as options of {@code tailrace dlq}.
+ * The criteria that select dead letters in the console, as URL parameters, as a filter, and as options of
+ * {@code tailrace dlq}.
  *
  * @param parameters named like the options; unknown and empty ones are dropped
  */

@@ -13,7 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The dead letters that a page's address selects.
+ * The dead letters that match the query parameters of a console page's URL.
  *
  * @param isComplete false while a selected channel has not been read
  */

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Who did what, in any console or on the command line. */
+/** The console page that shows the audit log of operators' actions, from any console or the command line. */
 public final class LogPage {
 
     private static final Pattern REPLAY = Pattern.compile("replay ([0-9a-f-]{36}) of (\\S+)");

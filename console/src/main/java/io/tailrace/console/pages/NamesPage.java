@@ -31,7 +31,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/** The names that are paused, broken or without a handler, and the actions that pause and resume them. */
+/**
+ * The console page that lists command and event names paused by an operator, a circuit breaker or a missing handler,
+ * with actions to pause and resume them.
+ */
 public final class NamesPage {
 
     private final Backend backend;

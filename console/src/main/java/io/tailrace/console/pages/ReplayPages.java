@@ -36,7 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** The preview of a replay, the list of replays, and the progress of one. */
+/** The console pages that preview a replay of dead letters, list the replays, and show the progress of one. */
 public final class ReplayPages {
 
     private static final Duration MAX_PREVIEW_AGE = Duration.ofSeconds(30);

@@ -37,7 +37,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The pages that show the way of one row, and the keys that wait. */
+/**
+ * The console pages that show the delivery history of one event or command, and the ordering keys with waiting rows.
+ */
 public final class RowPages {
 
     private final Backend backend;

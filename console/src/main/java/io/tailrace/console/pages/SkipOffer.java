@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decides where a page offers Skip, which affects only a dead letter that stops its key. Skip is offered throughout a
- * channel whose stopped keys are not all known. Not thread-safe.
+ * Decides for which dead letters the console shows the Skip button, which lets a stopped ordering key continue. Skip is
+ * offered throughout a channel whose stopped keys are not all known. Not thread-safe.
  */
 final class SkipOffer {
 

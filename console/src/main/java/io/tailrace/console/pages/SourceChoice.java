@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The source that a page or an action refers to. A single source is never named. */
+/** The source database that the user has selected for a console page or action. A single source is never named. */
 record SourceChoice(SourceConfig config, boolean isOneOfSeveral) {
 
     static List<SourceChoice> all(Backend backend) {

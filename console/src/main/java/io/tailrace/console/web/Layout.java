@@ -35,7 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Puts a page into the document with navigation, notices and the age of its data. */
+/** Wraps a console page's content in the HTML document, with navigation, notices and the age of its data. */
 public record Layout(String namespace) {
 
     private static final List<Map.Entry<String, String>> MENU = List.of(

@@ -4,7 +4,7 @@ import j2html.tags.DomContent;
 import java.util.List;
 
 /**
- * The content of a page.
+ * The title and HTML content of one console page.
  *
  * @param command the arguments of the {@code tailrace} call that does the same, unquoted; may be empty
  * @param refreshes whether the browser keeps the content current

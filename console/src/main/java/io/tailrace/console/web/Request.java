@@ -9,7 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request whose user is already authorized.
+ * An HTTP request to the console, whose user is already authorized.
  *
  * @param path relative to the console, without a leading slash; empty for the home page
  * @param parameters the decoded query and form fields

@@ -2,7 +2,7 @@ package io.tailrace.console.web;
 
 import java.util.function.Function;
 
-/** Registers pages and actions by path. */
+/** Registers the console's pages and form actions by URL path. */
 public interface Routes {
 
     void page(String path, Function<Visit, Page> page);

@@ -35,7 +35,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The elements that pages share. All text is escaped. */
+/** Builds the HTML elements that the console's pages share. All text is escaped. */
 public final class Ui {
 
     /** Counts above this are shown as a lower bound. */

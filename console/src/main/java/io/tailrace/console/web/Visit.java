@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The rendering of one page for one request. It collects the age and the errors of the data used. Not thread-safe. */
+/**
+ * The context in which one console page is rendered for one HTTP request. It collects the age and the errors of the
+ * data used. Not thread-safe.
+ */
 public final class Visit {
 
     /** How long a page waits for all its data together. It then shows what it has. */

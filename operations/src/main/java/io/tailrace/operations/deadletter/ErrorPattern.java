@@ -5,7 +5,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * An error without the parts that differ from row to row.
+ * An error's class and message with numbers and ids masked, so that dead letters can be grouped by cause.
  *
  * @param message with {@code #} in place of each number, id and e-mail address
  */

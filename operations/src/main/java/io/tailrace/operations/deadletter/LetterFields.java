@@ -3,7 +3,9 @@ package io.tailrace.operations.deadletter;
 import java.time.Instant;
 import java.util.Optional;
 
-/** What a {@link DeadLetterFilter} tests, whether it is parsed from the headers at each call or ahead of time. */
+/**
+ * The fields of a dead letter that a {@link DeadLetterFilter} tests, parsed from its headers on demand or in advance.
+ */
 interface LetterFields {
 
     String rowId();

@@ -35,8 +35,9 @@ import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Finds out what became of the rows that a job replayed. For commands and subscriptions, the table says so. An event
- * was delivered if the router has read its replay, and it is neither waiting nor dead. Not thread-safe.
+ * Finds out whether each dead letter that a job replayed has succeeded, failed again or still waits. For commands and
+ * subscriptions, the table says so. An event was delivered if the router has read its replay, and it is neither waiting
+ * nor dead. Not thread-safe.
  */
 final class ReplayEvidence {
 

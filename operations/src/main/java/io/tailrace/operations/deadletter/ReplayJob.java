@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The stored state of a replay in steps.
+ * The stored state of a background job that replays dead letters in growing batches: request, selection and progress.
  *
  * @param detail who stopped the job, or why it failed; may be empty
  * @param isOnServer whether a server ran it last, so that a server continues it after an interruption

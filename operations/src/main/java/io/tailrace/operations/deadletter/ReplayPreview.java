@@ -19,7 +19,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What a replay would do now. Each selected letter is in one of the first four counts or in {@code leftOut}.
+ * The dry run of a dead letter replay: how many rows would arrive in order, arrive late or be left out. Each selected
+ * letter is in one of the first four counts or in {@code leftOut}.
  *
  * @param inPlace rows without a key, or of whose key no newer row was delivered
  * @param late rows that follow newer rows of their key

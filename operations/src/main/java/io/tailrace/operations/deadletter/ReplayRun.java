@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a replay job until it ends, on one thread. Single use.
+ * Runs one background job that replays dead letters, batch by batch, on one thread. Single use.
  *
  * <p>Each step is stored before it is submitted, so a fenced run begins no further step. Submitting a step again is
  * harmless: a replayed event has no letter before the cutoff, and a command is requeued only if it has not failed since.

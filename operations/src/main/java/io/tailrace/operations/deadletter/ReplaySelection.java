@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The dead letters of one preview. It never includes a letter that was written later, so a row that fails again is not
- * replayed again.
+ * Identifies the dead letters that an operator previewed, by filter and offsets, so that only those are replayed. It
+ * never includes a letter that was written later, so a row that fails again is not replayed again.
  *
  * @param lastOffsets the highest previewed offset of each partition
  * @param lastFailureMs the latest previewed failure; excludes the letters of a recreated topic, whose offsets restart

@@ -8,7 +8,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The current step of a replay job. Jobs go through the letters key by key.
+ * The batch of dead letters that a replay job is currently replaying and awaiting results for. Jobs go through the
+ * letters key by key.
  *
  * @param lastKey {@link #keyOf} the step's last letter
  * @param lastLetter that letter's {@link PageCursor}

@@ -18,7 +18,10 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps replay jobs in the operations topic, under {@code replay/job/<id>} and {@code replay/step/<id>}. Thread-safe. */
+/**
+ * Stores dead letter replay jobs in Kafka's operations topic, under {@code replay/job/<id>} and
+ * {@code replay/step/<id>}. Thread-safe.
+ */
 final class ReplayStore {
 
     /** Longer than a writer's transaction may stay open. */

@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Sends the unfinished commands and subscription events of one source again. It can be interrupted and repeated, and
- * the parts may run meanwhile: the executor's claim lets each row take effect once. Thread-safe.
+ * Sends the unfinished commands and subscription events of one source again, after PostgreSQL or Kafka lost data. It
+ * can be interrupted and repeated, and the parts may run meanwhile: the executor's claim lets each row take effect
+ * once. Thread-safe.
  */
 public final class Reconciliation {
 

@@ -17,7 +17,8 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The events that the router keeps from all subscriptions: its dead letters, and the events behind one that stops its key.
+ * The events that the router has not published to any subscription: its dead letters, and the events queued behind a
+ * dead letter that stops its key.
  *
  * @param stoppedAt by ordering key, the place of the first event that stops it
  */

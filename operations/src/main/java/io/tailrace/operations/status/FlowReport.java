@@ -14,7 +14,8 @@ import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The state of each part, derived from the replication slots and from Kafka without contacting the processes.
+ * Tells operators whether the engine, the router and each executor are running, behind or stopped, and what to do. It
+ * is derived from the replication slots and from Kafka, without contacting the processes.
  *
  * @param stages in the order in which rows pass them
  */

@@ -34,7 +34,7 @@ import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.TimeoutException;
 
 /**
- * The progress of the engines, the router and the executors, as stored in Kafka.
+ * How far the engines, the router and the executors have read, from their positions and offsets in Kafka.
  *
  * @param captureAges by source, the age of the last commit or heartbeat that the engine has read; absent without a recent position
  * @param rawEnds the end offsets of the raw topics, which all engines share

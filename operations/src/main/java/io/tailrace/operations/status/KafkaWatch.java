@@ -28,8 +28,8 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes repeated reads of Kafka cheap: they share an admin client, and skip topics that have not changed. Calls throw
- * {@link OperationFailedException} if Kafka fails. Thread-safe.
+ * Reads pipeline status from Kafka repeatedly and cheaply: it shares an admin client and skips unchanged topics. Calls
+ * throw {@link OperationFailedException} if Kafka fails. Thread-safe.
  */
 public final class KafkaWatch implements AutoCloseable {
 

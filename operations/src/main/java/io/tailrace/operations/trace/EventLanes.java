@@ -29,7 +29,10 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Follows the router's changelog and keeps a summary of each waiting event, without its payload. Thread-safe. */
+/**
+ * Lists the events that wait in the router, without payloads, by following the changelog topic of its state store.
+ * Thread-safe.
+ */
 final class EventLanes {
 
     /** About 30 MB. */

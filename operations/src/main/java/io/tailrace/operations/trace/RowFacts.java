@@ -23,7 +23,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what tables and topics store about one row, and redacts it. Not thread-safe. */
+/**
+ * Accumulates what tables and topics store about one event or command for its {@link RowTrace}, and masks secrets. Not
+ * thread-safe.
+ */
 final class RowFacts {
 
     static final int MAX_PAYLOAD_BYTES = 256 * 1024;

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The state of a row in one channel.
+ * How far one event or command has got in one channel, such as waiting, done or dead, with its attempts and last error.
  *
  * @param detail the reason of a dead row or the kind of a pause; otherwise empty
  * @param until when the wait ends; empty if no time is set

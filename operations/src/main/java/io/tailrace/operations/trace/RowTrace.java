@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What is stored about one row id. Contains no secrets.
+ * The delivery history of the event or command with a given id, as {@code tailrace trace} and the console show it.
+ * Contains no secrets.
  *
  * @param rows usually one; sources, and an event and a command, can share an id
  * @param gaps what could not be read, and why

@@ -47,8 +47,9 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Traces a row by its id, and lists the keys that wait. A server that fails leaves a gap in the result instead of an
- * exception. Keep the instance: it reads the router's changelog once and then follows it. Thread-safe.
+ * Finds the delivery history of an event or command by its id, and lists the ordering keys that have waiting rows. A
+ * server that fails leaves a gap in the result instead of an exception. Keep the instance: it reads the router's
+ * changelog once and then follows it. Thread-safe.
  */
 public final class RowTracer {
 

@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Reads rows and waiting keys from the tables of one source. Every statement follows an index. Thread-safe. */
+/**
+ * Queries one source's tables for the event or command being traced, and for ordering keys with waiting rows. Every
+ * statement follows an index. Thread-safe.
+ */
 final class TableRows {
 
     static final int MAX_KEYS = 1_000;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An ordering key whose first row, the head, waits.
+ * An ordering key whose delivery is held up, with its first waiting row and the number of rows queued behind it.
  *
  * @param source as in {@code ce_source}
  * @param key empty for events without a key that wait for the same destination

@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the steps of one pass so that a failed step does not skip the others. Not thread-safe. */
+/** Runs the steps of one maintenance pass so that a failed step does not skip the others. Not thread-safe. */
 final class IndependentSteps {
 
     interface Step {

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps compaction from removing a dead letter whose row id another row has used too. It delays compaction of the dead
- * letter topics, and meanwhile copies such dead letters to unique keys.
+ * Keeps Kafka's log compaction from deleting a dead letter when a later one has the same row id. It delays compaction
+ * of the dead letter topics, and meanwhile copies such dead letters to unique keys.
  *
  * <p>One thread checks changed partitions every minute, or at least hourly if they are large. A state store of ids
  * would need a repartition step that release 0.1.0 cannot read.

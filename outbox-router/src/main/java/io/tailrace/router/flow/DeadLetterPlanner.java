@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Plans the dead letters of one channel. Each is counted and logged once it is sent. */
+/**
+ * Builds the {@link Plan} that writes a failed row to the dead letter topic of its channel. Each is counted and logged
+ * once it is sent.
+ */
 final class DeadLetterPlanner {
 
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterPlanner.class);

@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Plans the delivery of events. An event is attempted at once unless its key is blocked. A failure blocks the key; later events then wait
- * on its lane, and the router attempts them from there in order.
+ * Plans what the router does with each event: publish it, queue it behind its key, retry it or give it up. An event is
+ * attempted at once unless its key is blocked. A failure blocks the key; later events then wait on its lane, and the
+ * router attempts them from there in order.
  */
 final class EventFlow extends LaneFlow {
 

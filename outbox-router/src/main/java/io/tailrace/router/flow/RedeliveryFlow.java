@@ -15,8 +15,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lanes of a channel whose rows run in executors: commands, or the events of one subscription. Lanes dispatch to the
- * redelivery topic, and repeat a dispatch that gets no reply. Executors' replies and operators' actions both change them.
+ * Base class of the router's flows that queue waiting commands or subscription events by key, and send them to the
+ * executors again when due. Lanes dispatch to the redelivery topic, and repeat a dispatch that gets no reply.
+ * Executors' replies and operators' actions both change them.
  */
 abstract class RedeliveryFlow extends LaneFlow {
 

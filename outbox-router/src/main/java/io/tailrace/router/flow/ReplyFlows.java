@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds a task's flow for each subscription, and postpones or deletes the waiting rows of removed subscriptions. For
- * use by one stream thread.
+ * Holds a stream task's {@link ReplyFlow} for each subscription, and postpones or deletes the waiting rows of removed
+ * subscriptions. For use by one stream thread.
  */
 final class ReplyFlows {
 

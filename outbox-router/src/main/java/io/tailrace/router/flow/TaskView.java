@@ -17,7 +17,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The state and the services that the flows of one task share. For use by one stream thread. */
+/**
+ * Gives the routing logic of one Kafka Streams task access to the task's state and the router's services. For use by
+ * one stream thread.
+ */
 final class TaskView {
 
     final Topics topics;

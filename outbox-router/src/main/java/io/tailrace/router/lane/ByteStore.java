@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A key-value store of one task, sorted by the bytes of its keys. */
+/** A key-value state store of one Kafka Streams task, sorted by the bytes of its keys. */
 public interface ByteStore {
 
     /** Sorts before every key. */

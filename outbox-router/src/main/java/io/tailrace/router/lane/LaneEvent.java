@@ -4,7 +4,8 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
 /**
- * An input to the lane state machine, such as the arrival, failure or completion of one row.
+ * An input to the state machine of a lane (one key's queue of waiting rows), such as a row's arrival, failure or
+ * completion.
  *
  * @param revision the row's revision that the event refers to
  * @param notBefore the earliest time of the next attempt, in epoch milliseconds

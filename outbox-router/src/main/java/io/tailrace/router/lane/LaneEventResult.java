@@ -1,6 +1,6 @@
 package io.tailrace.router.lane;
 
-/** The result of applying a {@link LaneEvent} to a lane: whether the event was stale, had no effect or changed a row. */
+/** Tells whether a {@link LaneEvent} changed a key's queue of waiting rows, had no effect or was stale. */
 public enum LaneEventResult {
     /** The event's revision is outdated. */
     STALE,

@@ -5,7 +5,7 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import io.tailrace.router.lane.LaneStateMachine.Transition;
 
-/** Builds the row that a lane stores after a transition. */
+/** Builds the updated {@link LaneRow}, an entry in a key's queue of waiting rows, after a change of its state. */
 final class LaneRows {
 
     /** Backoff of a head that an executor reports as blocked. Doubles each time. */

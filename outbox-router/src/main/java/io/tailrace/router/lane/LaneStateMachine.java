@@ -4,8 +4,8 @@ import io.tailrace.broker.store.RowState;
 import io.tailrace.router.lane.LaneEvent.Kind;
 
 /**
- * The transition table for a row on a lane: maps the row's state and an event type to the update to apply. Events with
- * a stale revision are dropped before the lookup.
+ * The state transition table for a row in a key's queue: maps its state and an event type to the update to apply.
+ * Events with a stale revision are dropped before the lookup.
  *
  * <p>Stopped is a state of the row and not of the lane, because an older replayed row can become the head.
  */

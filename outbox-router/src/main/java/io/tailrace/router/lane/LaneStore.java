@@ -14,7 +14,10 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and writes the lanes of a task, their rows and their timers. For use by one stream thread. */
+/**
+ * Reads and writes one stream task's lanes (per-key queues of waiting rows), their rows and their timers. For use by
+ * one stream thread.
+ */
 public final class LaneStore {
 
     /** Reading this many lanes takes milliseconds. */

@@ -3,8 +3,8 @@ package io.tailrace.router.lane;
 import io.tailrace.broker.store.LaneKey;
 
 /**
- * Schedules the times at which lanes are checked for due rows. A lane has at most one timer, so callers remove the old
- * one first.
+ * Schedules when each lane (a blocked key's queue of waiting rows) is next checked for due rows. A lane has at most one
+ * timer, so callers remove the old one first.
  */
 public interface LaneTimers {
 

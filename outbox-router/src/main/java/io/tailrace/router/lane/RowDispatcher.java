@@ -3,7 +3,7 @@ package io.tailrace.router.lane;
 import io.tailrace.broker.store.LaneKey;
 import java.util.Optional;
 
-/** Dispatches a due row of a lane, either to an executor that replies later or by attempting it synchronously. */
+/** Delivers a waiting row that has become due: sends it to an executor that replies later, or attempts it at once. */
 @FunctionalInterface
 public interface RowDispatcher {
 

@@ -5,7 +5,8 @@ import io.tailrace.contract.record.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The scheduling state of a row on a lane: its revision, due time and retry counters.
+ * The retry state that the router stores for each event or command that waits in its key's queue: whether it waits, is
+ * dispatched or is stopped, when it is due, and how many attempts it has used.
  *
  * @param state {@link RowState#ABSENT} is never stored
  * @param revision the highest revision seen, which fences older events

@@ -5,7 +5,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.RawRecord;
 
-/** An entry in the router's index of due times: a lane timer or a scheduled command. */
+/** An entry in the router's index of due times: a scheduled command, or the timer of a key's queue of waiting rows. */
 public sealed interface DueEntry {
 
     /** The due time in epoch milliseconds. */

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes one key range of the state store {@code past}, which holds a task's auxiliary state. A key starts
- * with the section's code; an older release ignores unknown sections.
+ * Reads and writes one key range of the state store {@code past}, in which a stream task remembers facts such as its
+ * recently finished rows. A key starts with the section's code; an older release ignores unknown sections.
  */
 public record HistorySection(ByteStore store, Section section) {
 

@@ -5,7 +5,10 @@ import io.tailrace.router.lane.ByteStore;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The highest epoch in which a task has dispatched a command, by source. For use by one stream thread at a time. */
+/**
+ * Stores for each source database the highest epoch (a counter of raw topic recreations) among the commands that a
+ * stream task has dispatched. For use by one stream thread at a time.
+ */
 public final class SourceEpochs {
 
     /** The default epoch, which is not stored. */

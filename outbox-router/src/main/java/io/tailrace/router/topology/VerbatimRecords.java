@@ -6,7 +6,10 @@ import io.tailrace.contract.header.VerbatimHeaders;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 
-/** Turns a routed event with {@link VerbatimHeaders} into the record that they describe. */
+/**
+ * Rebuilds, for an outbox table taken over from Debezium, the exact Kafka record that Debezium would have published:
+ * key, partition, timestamp and headers come from the event's {@link VerbatimHeaders}.
+ */
 final class VerbatimRecords {
 
     private VerbatimRecords() {}

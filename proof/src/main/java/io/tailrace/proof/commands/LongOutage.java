@@ -16,8 +16,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * Keeps each server down for a given time while commands wait, retry and become due. First only the broker is down,
- * then both, then only the database. Not thread-safe.
+ * The crash test phase that keeps Kafka and PostgreSQL down for a given time while commands wait, retry and become due.
+ * First only the broker is down, then both, then only the database. Not thread-safe.
  */
 final class LongOutage {
 
