@@ -63,7 +63,7 @@ final class LatencyBenchmark extends Benchmark {
         options.require(options.warmRows() % 100 == 0, "--warm-up must be a multiple of 100");
         options.require(
                 options.contenders().stream().noneMatch(each -> each.readsRaw() || each == Contender.LIMIT_READ),
-                "--contenders must read the WAL and write to Kafka");
+                "--contenders may name only systems that read the WAL and write to Kafka");
     }
 
     List<Subject> subjects() {

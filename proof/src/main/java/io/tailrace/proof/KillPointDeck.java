@@ -23,7 +23,7 @@ public final class KillPointDeck<P extends Comparable<P>> {
 
     public static <P extends Comparable<P>> KillPointDeck<P> of(Collection<P> points, Random random) {
         if (points.isEmpty()) {
-            throw new IllegalArgumentException("at least one kill point is required");
+            throw new IllegalArgumentException("a crash test needs at least one kill point");
         }
         return new KillPointDeck<>(points.stream().sorted().toList(), random);
     }

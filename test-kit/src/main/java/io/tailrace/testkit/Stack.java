@@ -231,7 +231,7 @@ public final class Stack {
             throw new IllegalStateException("Cannot " + action, e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("Interrupted", e);
+            throw new IllegalStateException("Interrupted while trying to " + action, e);
         }
     }
 }

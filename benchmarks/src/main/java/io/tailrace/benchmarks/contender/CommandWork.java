@@ -29,7 +29,7 @@ final class CommandWork {
 
         private PlannedFailure() {
             // A stack trace would cost more than the rest of the run.
-            super("planned failure of the first run", null, false, false);
+            super("the benchmark fails this command's first run on purpose", null, false, false);
         }
     }
 

@@ -136,7 +136,7 @@ public enum Contender {
                 .filter(contender -> contender.text.equals(text))
                 .findAny()
                 .orElseThrow(
-                        () -> new IllegalArgumentException("'" + text + "' is not one of " + texts(List.of(values()))));
+                        () -> new IllegalArgumentException("contender '" + text + "' is not one of " + texts(List.of(values()))));
     }
 
     public static List<String> texts(List<Contender> contenders) {

@@ -102,7 +102,7 @@ public final class ContenderProcess implements Callable<Integer> {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         String line = in.readLine();
         if (line == null || !line.startsWith(STOP)) {
-            throw new IllegalStateException("expected '" + STOP + "', read '" + line + "'");
+            throw new IllegalStateException("expected '" + STOP + "' from the parent process, read '" + line + "'");
         }
         long expected = Long.parseLong(line.substring(STOP.length()));
         if (!Wait.until(STOP_TIMEOUT, 10, () -> pipeline.delivered() >= expected)) {

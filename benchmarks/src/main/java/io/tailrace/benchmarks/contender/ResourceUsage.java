@@ -35,7 +35,7 @@ public record ResourceUsage(
         try {
             return JSON.readValue(json, ResourceUsage.class);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("cannot parse the measurement: " + json, e);
+            throw new IllegalArgumentException("cannot parse a benchmark's JSON measurement: " + json, e);
         }
     }
 

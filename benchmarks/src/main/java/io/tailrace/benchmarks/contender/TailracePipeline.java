@@ -92,7 +92,7 @@ public final class TailracePipeline implements ContenderPipeline {
     public long delivered() {
         for (Part part : parts) {
             if (halted || part.health().state() == Health.State.FAILED) {
-                throw new IllegalStateException("the " + part.name() + " is " + part.health());
+                throw new IllegalStateException("benchmark aborted: the " + part.name() + " is " + part.health());
             }
         }
         return delivered.getAsLong();

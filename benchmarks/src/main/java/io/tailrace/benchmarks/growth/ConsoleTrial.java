@@ -195,7 +195,7 @@ final class ConsoleTrial {
     private void measureFirstLoad(ConsoleTabs console, List<String> tabs) {
         ConsoleCpu before = cpu();
         if (!tabs.stream().allMatch(page -> awaitLoaded(console, page))) {
-            throw new IllegalStateException("a page did not load in " + LOAD_TIMEOUT.toSeconds() + " s");
+            throw new IllegalStateException("a console page did not load in " + LOAD_TIMEOUT.toSeconds() + " s");
         }
         print("%s", cpu().minus(before).line("first load of 10 tabs, parts stopped"));
     }

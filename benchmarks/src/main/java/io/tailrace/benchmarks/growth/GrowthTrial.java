@@ -104,7 +104,7 @@ final class GrowthTrial {
         // delivered() throws if a part has failed.
         if (!Wait.until(TIMEOUT, 50, () -> pipeline.delivered() >= 0 && pipeline.meter(meter) >= count)) {
             throw new IllegalStateException(
-                    "%s reached only %.0f of %d".formatted(meter, pipeline.meter(meter), count));
+                    "timed out: metric %s reached only %.0f of %d".formatted(meter, pipeline.meter(meter), count));
         }
     }
 
@@ -122,13 +122,13 @@ final class GrowthTrial {
                         .setOut(out)
                         .execute(arguments);
                 if (exitCode != 0) {
-                    throw new IllegalStateException("'%s' exited with %d".formatted(line, exitCode));
+                    throw new IllegalStateException("the measured command '%s' exited with %d".formatted(line, exitCode));
                 }
             }
         });
         try (Stream<String> lines = Files.lines(output)) {
             if (lines.count() < minLines) {
-                throw new IllegalStateException("'%s' printed fewer than %d lines".formatted(line, minLines));
+                throw new IllegalStateException("the measured command '%s' printed fewer than %d lines".formatted(line, minLines));
             }
         }
     }

@@ -42,7 +42,7 @@ public final class ProfileCommand implements Callable<Integer> {
                 .filter(event -> event.getEventType().getName().equals(DrainEvent.NAME))
                 .max(Comparator.comparing(RecordedEvent::getStartTime))
                 .orElseThrow(() ->
-                        new IllegalArgumentException(recording + " contains no drain; record one with capture --jfr"));
+                        new IllegalArgumentException(recording + " contains no benchmark run; record one with capture --jfr"));
         ResourceUsage measured = ResourceUsage.of(drain.getString(DrainEvent.MEASURED));
         System.out.print(table(measured, samples(events, drain.getStartTime(), drain.getEndTime())));
         return 0;

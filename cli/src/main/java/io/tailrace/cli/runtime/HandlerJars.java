@@ -119,7 +119,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
             return config;
         }
         warnings.forEach(warning -> LOG.warn(
-                "{}. Until that is corrected and the executor restarted, executor.on-missing-handler is wait",
+                "{}. Until that is corrected and the executor restarted, rows without a handler wait (executor.on-missing-handler is wait)",
                 warning));
         ExecutorConfig executor = config.executor();
         return config.with(new ExecutorConfig(

@@ -183,7 +183,7 @@ public final class CommandsVerbs extends Verb.Group {
         public Integer call() {
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
             CommandAdmin commands = new CommandAdmin(loadedConfig.source());
-            var command = commands.find(id).orElseThrow(() -> new VerbFailedException("no command " + id));
+            var command = commands.find(id).orElseThrow(() -> new VerbFailedException("there is no command " + id));
             OutputRow row = ListVerb.row(command)
                     .with("turn", command.delivery().revision())
                     .with("place", command.delivery().place())

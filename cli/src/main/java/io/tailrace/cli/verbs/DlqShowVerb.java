@@ -65,7 +65,7 @@ final class DlqShowVerb extends Verb.WithOutput {
             found.addAll(deadLetters.list(channel, DeadLetterFilter.ofRows(Set.of(rowId))));
         }
         if (found.isEmpty()) {
-            throw new VerbFailedException("no dead letter of row " + rowId);
+            throw new VerbFailedException("there is no dead letter of row " + rowId);
         }
         for (DeadLetter letter : found) {
             // Query each separately, because several subscriptions may have a dead letter for the same event.

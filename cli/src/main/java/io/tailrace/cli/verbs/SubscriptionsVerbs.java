@@ -76,7 +76,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
             err().println(
                             dryRun
                                     ? "nothing was written"
-                                    : "routers delete its waiting events and log 'Subscription forgotten' for each partition");
+                                    : "routers delete its waiting events and log that for each partition");
             return ExitCodes.OK;
         }
     }

@@ -80,6 +80,6 @@ public record Claim(
 
     /** Returns the row, and throws if the verdict has none. */
     public ClaimedRow requireRow() {
-        return Objects.requireNonNull(row, () -> verdict + " has no row");
+        return Objects.requireNonNull(row, () -> "bug in the executor: no row is locked by a claim that is " + verdict);
     }
 }

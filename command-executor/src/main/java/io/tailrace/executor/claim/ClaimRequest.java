@@ -31,6 +31,6 @@ public record ClaimRequest(
     }
 
     public EventContent requireEvent() {
-        return Objects.requireNonNull(event, () -> "row " + id + " is not an event");
+        return Objects.requireNonNull(event, () -> "bug in the executor: command " + id + " is used as an event");
     }
 }

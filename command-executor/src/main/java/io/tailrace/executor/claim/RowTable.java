@@ -122,7 +122,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      */
     public boolean completeAndCommit(Connection connection, Claim claim, boolean async) throws SQLException {
         if (async && !allowsAsyncCommit()) {
-            throw new IllegalArgumentException("inbox rows must be committed synchronously");
+            throw new IllegalArgumentException("bug in the executor: only commands may use synchronous_commit=off");
         }
         String sql = async ? "SET LOCAL synchronous_commit TO off; " + completeAndCommit : completeAndCommit;
         return runUnlessClaimLost(connection, sql, completionParameters(claim));

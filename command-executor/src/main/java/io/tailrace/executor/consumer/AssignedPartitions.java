@@ -76,7 +76,7 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
     }
 
     PartitionAssignment get(TopicPartition partition) {
-        return Objects.requireNonNull(active.get(partition), () -> partition + " was read before it was activated");
+        return Objects.requireNonNull(active.get(partition), () -> "bug: read before it was set up: " + partition);
     }
 
     /** Records the consumer's positions. All polled records must have been offered to the watermarks. */
@@ -111,7 +111,7 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
             });
             consumer.commitSync(ownedOffsets, ExecutorConsumer.KAFKA_CALL_TIMEOUT);
         } catch (RetriableException | RebalanceInProgressException | CommitFailedException e) {
-            LOG.debug("Could not activate partitions {}; retrying", pending, e);
+            LOG.debug("Cannot read or commit the offsets of newly assigned partitions {}; retrying", pending, e);
             return;
         } catch (OffsetMetadataTooLarge | InvalidCommitOffsetSizeException tooLarge) {
             shrinkMetadata();

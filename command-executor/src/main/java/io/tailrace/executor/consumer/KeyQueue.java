@@ -74,7 +74,7 @@ public final class KeyQueue {
     }
 
     public RowTask head() {
-        return Objects.requireNonNull(current, "no worker has this queue");
+        return Objects.requireNonNull(current, "bug in the executor: a key's queue is read while no worker owns it");
     }
 
     /** Returns the tasks after the head, in order; empty for an unkeyed row. */

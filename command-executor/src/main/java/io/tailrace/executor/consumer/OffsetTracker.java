@@ -174,7 +174,7 @@ public final class OffsetTracker {
     private boolean advance(long offset) {
         if (offset < next) {
             throw new IllegalStateException(
-                    "offset " + offset + " was read, but offset " + next + " or higher was expected");
+                    "bug in the executor: its consumer went back to offset " + offset + " from " + next);
         }
         next = offset + 1;
         boolean firstRead = offset >= end;

@@ -269,7 +269,7 @@ public final class PauseManager implements AutoCloseable {
         try {
             connection = pool.getConnection();
         } catch (SQLException | RuntimeException e) {
-            LOG.debug("No connection to poll paused names; will retry", e);
+            LOG.debug("No database connection to read the paused command and event names; will retry", e);
             return;
         }
         try (connection) {
@@ -289,7 +289,7 @@ public final class PauseManager implements AutoCloseable {
                         failed.getMessage(),
                         failed);
             } else {
-                LOG.debug("Failed to poll paused names; will retry", failed);
+                LOG.debug("Failed to read the paused command and event names; will retry", failed);
             }
         }
     }

@@ -108,7 +108,7 @@ public final class ReplySender implements AutoCloseable {
      */
     public void send(RowTask task, ExecutorReply reply, long asOfNanos) {
         if (System.nanoTime() - asOfNanos > maxAgeNanos || task.isRevoked()) {
-            LOG.debug("Dropping a possibly stale reply; the row will be claimed again: {}", task.record());
+            LOG.debug("An outcome is too old to send to the router; its row is checked again: {}", task.record());
             metrics.recordOutdatedReply();
             task.resubmit();
         } else if (reply.kind() == RecordKind.DEAD) {

@@ -95,7 +95,7 @@ record FailurePolicy(
         if (run.thrown() != null) {
             return afterException(run.thrown());
         }
-        Result result = Objects.requireNonNull(run.result(), "a run ends with a result or an exception");
+        Result result = Objects.requireNonNull(run.result(), "bug: a handler run has neither result nor exception");
         return result.match(
                 success -> claimLost(rollbackError),
                 failure -> afterReturnedFailure(failure),

@@ -150,7 +150,7 @@ public final class HandlerWatchdog implements AutoCloseable {
                 // statement.
                 connection.unwrap(PGConnection.class).cancelQuery();
             } catch (SQLException e) {
-                LOG.debug("Cancel did not reach the server", e);
+                LOG.debug("Failed to cancel the SQL statement of an aborted handler", e);
             }
         }
 

@@ -121,7 +121,7 @@ final class KeyBatch {
         if (task != null) {
             // Only commands commit asynchronously.
             if (!((CommandTable) table).lockIfFinished(connection, task.record().row())) {
-                throw new SQLException("a completed row is pending again: " + task.record());
+                throw new SQLException("PostgreSQL lost a command's commit; it will run again: " + task.record());
             }
             connection.commit();
         }

@@ -65,10 +65,10 @@ public record RawPayloadLoader(KafkaConfig kafka, String topic) {
                 }
             }
             if (raw.offset() < end) {
-                throw new KafkaException("no record arrived from " + partition + "@" + raw.offset());
+                throw new KafkaException("timed out reading an event's payload from " + partition + "@" + raw.offset());
             }
         } catch (OffsetOutOfRangeException e) {
-            LOG.debug("Raw event is no longer retained: {}@{}", partition, raw.offset(), e);
+            LOG.debug("Kafka no longer retains an event's payload at {}@{}", partition, raw.offset(), e);
         }
         return Optional.empty();
     }

@@ -83,7 +83,7 @@ final class RowClaimer {
             }
             claim = loaded.get();
         } catch (KafkaException unreachable) {
-            LOG.debug("Failed to read raw event: {}", task.record(), unreachable);
+            LOG.debug("Cannot read an event's payload from Kafka: {}", task.record(), unreachable);
             return new Claimed(claim, channel.policy(claim, task).payloadUnreachable());
         }
         RowDecision decision = findHandler(connection, task, claim);
@@ -188,7 +188,7 @@ final class RowClaimer {
         try {
             refund(connection, task);
         } catch (SQLException e) {
-            LOG.debug("The provisional failure stays until the next claim: {}", task.record(), e);
+            LOG.debug("A failure recorded in case of a crash stays until the row is next locked: {}", task.record(), e);
         }
     }
 

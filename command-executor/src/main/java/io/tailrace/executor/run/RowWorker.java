@@ -152,7 +152,7 @@ public final class RowWorker {
                 stamper.stamp(connection, batch, claim, decision);
                 return;
             } catch (SQLException error) {
-                LOG.debug("The stamp failed and is repeated in a new transaction: {}", task.record(), error);
+                LOG.debug("Storing a row's outcome failed; retrying in a new transaction: {}", task.record(), error);
             }
         }
         claimAgain(connection, batch, decision);

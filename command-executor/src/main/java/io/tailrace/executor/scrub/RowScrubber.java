@@ -98,7 +98,7 @@ public final class RowScrubber {
             try {
                 return scrubInTransaction(connection, requests);
             } catch (SQLException error) {
-                LOG.debug("Batch scrub failed; retrying row by row: {}", ScrubTable.describe(error));
+                LOG.debug("Erasing secrets in a batch failed; retrying row by row: {}", ScrubTable.describe(error));
                 // Throws when the connection is lost.
                 connection.rollback();
                 return scrubIndividually(connection, requests);

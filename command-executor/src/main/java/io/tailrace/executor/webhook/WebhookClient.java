@@ -209,7 +209,7 @@ final class WebhookClient {
             try {
                 probe.setHeader(name, value.reveal());
             } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("header '%s' cannot be sent".formatted(name));
+                throw new IllegalArgumentException("header '%s' cannot be sent: invalid name or value".formatted(name));
             }
         });
     }

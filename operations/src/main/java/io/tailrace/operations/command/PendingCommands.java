@@ -84,7 +84,7 @@ public final class PendingCommands {
                     .filter(state -> state.text().equals(text))
                     .findAny()
                     .orElseThrow(() ->
-                            new IllegalArgumentException("The state must be due, running, scheduled or blocked."));
+                            new IllegalArgumentException("A pending command's state must be due, running, scheduled or blocked."));
         }
     }
 

@@ -44,7 +44,7 @@ public record DeadLetterFilter(
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(orderingKey, "orderingKey");
         if (limit < 1) {
-            throw new IllegalArgumentException("a limit must be 1 or more, is " + limit);
+            throw new IllegalArgumentException("a dead letter filter's limit must be 1 or more, is " + limit);
         }
     }
 

@@ -131,7 +131,7 @@ public record KafkaProgress(
 
         private ConsumerRecords<byte[], byte[]> poll(long deadlineNanos) {
             if (System.nanoTime() - deadlineNanos > 0) {
-                throw new TimeoutException("reading " + consumer.assignment() + " took too long");
+                throw new TimeoutException("reading Kafka partitions " + consumer.assignment() + " took too long");
             }
             return consumer.poll(Duration.ofMillis(50));
         }

@@ -129,7 +129,7 @@ public final class KafkaWatch implements AutoCloseable {
 
     private synchronized Client acquire() {
         if (timer.isShutdown()) {
-            throw new OperationFailedException("the connection to Kafka is closed");
+            throw new OperationFailedException("cannot read the status: the connection to Kafka is closed");
         }
         Client client = current == null ? connect() : current;
         client.uses.incrementAndGet();

@@ -169,7 +169,7 @@ public final class SubscriptionCleaner {
     private void clearLetters(Replay.OperatorRequest request) {
         Replay.ActionReport report = new DeadLetterAdmin(config).forget(name, request);
         if (report.completion() != Replay.Completion.COMPLETE) {
-            throw new OperationFailedException("dead letters of %s are left (%s %s): run it again"
+            throw new OperationFailedException("not all dead letters of %s were deleted (%s %s): run it again"
                     .formatted(name, report.completion(), report.because()));
         }
     }

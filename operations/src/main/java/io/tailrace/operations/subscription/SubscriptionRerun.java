@@ -66,7 +66,7 @@ public final class SubscriptionRerun {
      */
     public Map<Outcome, Long> run(TimeWindow window, int round, boolean dryRun) {
         if (round < 1) {
-            throw new IllegalArgumentException("round must be 1 or more, is " + round);
+            throw new IllegalArgumentException("a subscription rerun's round must be 1 or more, is " + round);
         }
 
         return new OperatorDatabase(config.source()).call("rerunning events", connection -> {

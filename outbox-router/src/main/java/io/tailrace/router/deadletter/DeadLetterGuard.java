@@ -116,7 +116,7 @@ public final class DeadLetterGuard implements AutoCloseable {
                 () -> ends.putAll(AdminCalls.listOffsets(
                         admin, AdminCalls.listPartitions(admin, List.of(topic)), OffsetSpec.latest())));
         ends.forEach(
-                (partition, end) -> attempt("copying letters in " + partition, () -> check(channel, partition, end)));
+                (partition, end) -> attempt("copying dead letters in " + partition, () -> check(channel, partition, end)));
     }
 
     private void attempt(String step, Runnable work) {
@@ -132,7 +132,7 @@ public final class DeadLetterGuard implements AutoCloseable {
                         step);
             }
         } catch (UnknownTopicOrPartitionException e) {
-            LOG.debug("A missing topic has no letters to protect: {}", step, e);
+            LOG.debug("Dead letter topic is missing, so a step against compaction is skipped: {}", step, e);
         } catch (RuntimeException failed) {
             if (!isClosed() && failing.add(step)) {
                 LOG.warn(

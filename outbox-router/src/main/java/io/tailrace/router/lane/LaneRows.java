@@ -54,7 +54,7 @@ final class LaneRows {
                     case REJECT -> before.markedForRejection(Reason.LANE_OVERFLOW);
                     default ->
                         throw new IllegalStateException(
-                                transition + " is not a transition that returns a row to waiting");
+                                "bug in the router: transition " + transition + " cannot make a queued row wait");
                 });
     }
 }

@@ -116,7 +116,7 @@ record RouterClientSupplier(
             try {
                 step.run();
             } catch (TimeoutException e) {
-                throw new KafkaException("the outcome of a commit is unknown", e);
+                throw new KafkaException("the router's Kafka commit timed out, so its outcome is unknown", e);
             }
         }
 

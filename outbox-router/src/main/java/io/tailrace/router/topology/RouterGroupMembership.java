@@ -58,7 +58,7 @@ public final class RouterGroupMembership {
         try {
             AdminCalls.await(admin.listConsumerGroupOffsets(group, options).partitionsToOffsetAndMetadata());
         } catch (KafkaException e) {
-            throw new KafkaException("the coordinator of group %s: %s".formatted(group, e.getMessage()), e);
+            throw new KafkaException("the coordinator of consumer group %s cannot be queried: %s".formatted(group, e.getMessage()), e);
         }
     }
 
@@ -80,7 +80,7 @@ public final class RouterGroupMembership {
             AdminCalls.await(
                     admin.removeMembersFromConsumerGroup(group, options).memberResult(member));
         } catch (UnknownMemberIdException e) {
-            LOG.debug("{} has already left the group", member, e);
+            LOG.debug("Member {} has already left the router's consumer group", member, e);
         }
     }
 }

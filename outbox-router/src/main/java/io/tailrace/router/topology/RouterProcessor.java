@@ -81,7 +81,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         RecordMetadata metadata = context().recordMetadata().orElse(null);
         if (taskRouter == null || metadata == null) {
             throw new IllegalStateException(
-                    "the processor is not initialized, or the record did not come from a source topic");
+                    "bug in the router: its processor is not initialized, or a record came from no source topic");
         }
         taskRouter.process(dependencies
                 .rules()

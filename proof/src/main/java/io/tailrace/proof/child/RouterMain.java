@@ -46,7 +46,7 @@ public final class RouterMain {
         } else if (line.equals(CLOSE)) {
             ROUTER.join().close();
         } else {
-            throw new IllegalArgumentException("unknown line from the parent: " + line);
+            throw new IllegalArgumentException("unknown instruction from the crash test's parent process: " + line);
         }
     }
 }

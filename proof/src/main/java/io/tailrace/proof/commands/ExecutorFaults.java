@@ -133,7 +133,7 @@ final class ExecutorFaults {
                     trickle();
                     return !testbed.sql.texts(sharers).isEmpty();
                 }),
-                "no shared transaction committed");
+                "no executor committed several commands in one transaction");
         int victim = NAMES.indexOf(testbed.sql.texts(sharers).get(0));
         block(executors.get(victim), KillPointInterceptor.ExecutorStep.IN_SHARED_TRANSACTION);
         restart(victim);

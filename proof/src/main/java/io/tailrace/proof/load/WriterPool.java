@@ -93,7 +93,7 @@ public final class WriterPool implements AutoCloseable {
         try {
             threads.requireHealthy();
         } catch (IllegalStateException e) {
-            throw new SQLException("a writer failed: " + e.getCause(), e);
+            throw new SQLException("a thread that inserts the crash test's rows failed: " + e.getCause(), e);
         }
     }
 

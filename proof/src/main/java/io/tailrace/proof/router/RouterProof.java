@@ -130,7 +130,7 @@ public final class RouterProof {
         }
         events.commit();
         try (TopicObserver.Reader reader = observer.read(DELETED_TOPICS)) {
-            testbed.requireInTime(observer.await(ObservedState.DELIVERED, ids), "the first rows were not delivered");
+            testbed.requireInTime(observer.await(ObservedState.DELIVERED, ids), "the router did not deliver the crash test's first rows");
             reader.finish();
         }
         routers.running().forEach(ProofProcess::mark);
