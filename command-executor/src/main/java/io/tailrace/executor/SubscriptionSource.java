@@ -33,10 +33,7 @@ import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Finds the Kafka topics of one event subscription, initializes their offsets, and has its workers read them. One
- * thread calls it.
- */
+/** Finds a subscription's Kafka topics, initializes their offsets, and has its workers read them. One thread only. */
 final class SubscriptionSource implements ChannelWorkers.RowSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionSource.class);

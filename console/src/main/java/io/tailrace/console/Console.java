@@ -36,10 +36,7 @@ import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The web console's entry point: answers an HTTP request, independently of the server that received it. The caller
- * authenticates the user. Thread-safe.
- */
+/** The web console's entry point, which answers HTTP requests. The caller authenticates the user. Thread-safe. */
 public final class Console implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Console.class);

@@ -8,9 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Replays dead letters during a crash test, as the command line does, and remembers the replayed rows. Not thread-safe.
- */
+/** Replays dead letters in a crash test, as the command line does, and remembers the replayed rows. Not thread-safe. */
 public final class ProofReplayer {
 
     private final Testbed testbed;

@@ -7,10 +7,7 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
 
-/**
- * A Java Flight Recorder event that marks the interval in which a benchmark delivers its backlog, and carries the
- * result.
- */
+/** A Java Flight Recorder event that marks a benchmark's measured interval and carries its result. */
 @Name(DrainEvent.NAME)
 @Label("Drain")
 @Category("Tailrace")

@@ -5,10 +5,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/**
- * Measures the web console with many dead letters and waiting commands, by running a {@link ConsoleTrial} in a child
- * JVM.
- */
+/** Measures the web console with many dead letters and waiting commands, in a child JVM. */
 @Command(
         name = "console",
         description = "Measures the web console with 100,000 dead letters and a million waiting commands.",

@@ -11,9 +11,7 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/**
- * Starts the servers and the measured JVM of the growth benchmark, and prints each workload's results as they arrive.
- */
+/** Starts the servers and the measured JVM of the growth benchmark, and prints each workload's results. */
 final class GrowthLauncher {
     @Option(names = "--scale-down", description = "Divides all row counts by this number, 1 to 100.")
     private int divisor = 1;

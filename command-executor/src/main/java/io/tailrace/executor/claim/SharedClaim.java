@@ -13,9 +13,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Locks several due commands at once, so that their handlers can run in one database transaction. It takes only the
- * simple case: a due command that was never stamped, of a key without waiting rows. {@code claim_command} decides every
- * other case. Not thread-safe.
+ * Locks several commands to run them in one transaction. It takes only the simple case: a due command that was never
+ * stamped, of a key without waiting rows. {@code claim_command} decides every other case. Not thread-safe.
  */
 public final class SharedClaim {
 

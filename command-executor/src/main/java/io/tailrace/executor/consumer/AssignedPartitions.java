@@ -76,7 +76,7 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
     }
 
     PartitionAssignment get(TopicPartition partition) {
-        return Objects.requireNonNull(active.get(partition), () -> "bug: read before it was set up: " + partition);
+        return Objects.requireNonNull(active.get(partition), () -> "bug: read inactive Kafka partition " + partition);
     }
 
     /** Records the consumer's positions. All polled records must have been offered to the watermarks. */

@@ -148,7 +148,7 @@ public final class EventHandlers {
         String className = versioned.handler().getClass().getName();
         RoutePattern route = new RoutePattern(pattern);
         route.validate().ifPresent(problem -> {
-            throw new IllegalArgumentException("%s has the invalid pattern '%s': %s".formatted(className, pattern, problem));
+            throw new IllegalArgumentException("%s: bad pattern '%s': %s".formatted(className, pattern, problem));
         });
         OptionalInt version = route.exactName().map(RowName::suffixVersion).orElse(OptionalInt.empty());
         if (version.isPresent() && versioned.versions().isPresent()) {

@@ -33,8 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a row's outcome to the router through Kafka, and frees the row's offset for commit once Kafka acknowledges.
- * Thread-safe.
+ * Sends a row's outcome to the router, and lets its offset be committed once Kafka acknowledges it. Thread-safe.
  *
  * <p>A reply about a waiting or dead row can become stale. A stalled process may lose its partition unnoticed; the next
  * owner replies, an operator replays the dead row, and it completes. The late reply would then make it a dead letter

@@ -6,10 +6,7 @@ import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.RowTask;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a worker remembers in memory about a row between two tries to lock and run it. A crash loses it, and the row
- * runs again. One worker uses it at a time.
- */
+/** What a worker remembers about a row between two tries to lock it. A crash loses it, and the row runs again. One worker uses it at a time. */
 final class ClaimState {
 
     /** Consecutive serialization failures, deadlocks and outages. */

@@ -14,10 +14,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.DoubleFunction;
 
-/**
- * An SVG chart of one value over the last hour, for the console's home page. It is sampled only while a page shows it.
- * Thread-safe.
- */
+/** A console chart of one value over the last hour, as SVG. It is sampled only while a page shows it. Thread-safe. */
 final class Chart {
 
     private static final Duration HISTORY = Duration.ofHours(1);

@@ -37,9 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * The console pages that show the delivery history of one event or command, and the ordering keys with waiting rows.
- */
+/** The console pages for the delivery history of one event or command, and for the ordering keys with waiting rows. */
 public final class RowPages {
 
     private final Backend backend;

@@ -3,10 +3,7 @@ package io.tailrace.embedded.harness;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Builds a Tailrace configuration for embedded servers as nested maps, from keys such as {@code source.port}. Not
- * thread-safe.
- */
+/** Builds a Tailrace configuration as nested maps, from dotted keys such as {@code source.port}. Not thread-safe. */
 public final class ConfigTree {
 
     private final Map<String, Object> root = new TreeMap<>();

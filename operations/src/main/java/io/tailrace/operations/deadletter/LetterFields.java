@@ -3,9 +3,7 @@ package io.tailrace.operations.deadletter;
 import java.time.Instant;
 import java.util.Optional;
 
-/**
- * The fields of a dead letter that a {@link DeadLetterFilter} tests, parsed from its headers on demand or in advance.
- */
+/** The fields of a dead letter that a {@link DeadLetterFilter} tests, parsed on demand or in advance. */
 interface LetterFields {
 
     String rowId();

@@ -17,10 +17,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Serializes dead letter replay jobs and their steps for storage in Kafka. Add fields only at the end, where older
- * releases ignore them.
- */
+/** Serializes dead letter replay jobs and their steps. Add fields only at the end, where older releases ignore them. */
 final class ReplayCodec {
 
     private static final int VERSION = 1;

@@ -84,7 +84,7 @@ public record ReplaySelection(
                     in.readLong(),
                     in.readString());
         } catch (RuntimeException e) {
-            throw new IllegalArgumentException("the selection of dead letters is unreadable; open the preview again", e);
+            throw new IllegalArgumentException("the dead letter selection is unreadable; open the preview again", e);
         }
     }
 }

@@ -29,10 +29,7 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Lists the events that wait in the router, without payloads, by following the changelog topic of its state store.
- * Thread-safe.
- */
+/** Lists the events that wait in the router, without payloads, by following its state changelog topic. Thread-safe. */
 final class EventLanes {
 
     /** About 30 MB. */

@@ -23,10 +23,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Accumulates what tables and topics store about one event or command for its {@link RowTrace}, and masks secrets. Not
- * thread-safe.
- */
+/** Collects what tables and topics store about one traced event or command, and masks secrets. Not thread-safe. */
 final class RowFacts {
 
     static final int MAX_PAYLOAD_BYTES = 256 * 1024;

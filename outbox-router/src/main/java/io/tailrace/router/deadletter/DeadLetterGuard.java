@@ -132,7 +132,7 @@ public final class DeadLetterGuard implements AutoCloseable {
                         step);
             }
         } catch (UnknownTopicOrPartitionException e) {
-            LOG.debug("Dead letter topic is missing, so a step against compaction is skipped: {}", step, e);
+            LOG.debug("Dead letter topic is missing, so this maintenance step is skipped: {}", step, e);
         } catch (RuntimeException failed) {
             if (!isClosed() && failing.add(step)) {
                 LOG.warn(

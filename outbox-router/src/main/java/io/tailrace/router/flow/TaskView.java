@@ -17,10 +17,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/**
- * Gives the routing logic of one Kafka Streams task access to the task's state and the router's services. For use by
- * one stream thread.
- */
+/** Gives the routing logic of one Kafka Streams task its state stores and services. For use by one stream thread. */
 final class TaskView {
 
     final Topics topics;

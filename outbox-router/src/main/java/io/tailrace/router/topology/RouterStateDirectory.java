@@ -119,7 +119,7 @@ public final class RouterStateDirectory {
             }
             if (!recorded.isEmpty()) {
                 LOG.warn(
-                        "The state stores in {} belong to topics that Kafka no longer has; they are deleted and rebuilt",
+                        "The state stores in {} belong to topics that Kafka no longer has; they are rebuilt",
                         directory);
                 deleteStores.run();
                 lastUsed.clear();
@@ -191,7 +191,7 @@ public final class RouterStateDirectory {
                     Files.setLastModifiedTime(task, time);
                 }
             } catch (IOException e) {
-                LOG.debug("Cannot restore the modification time of state directory {}; it is probably deleted", task, e);
+                LOG.debug("Cannot restore the modification time of state directory {}", task, e);
             }
         });
     }
