@@ -26,15 +26,4 @@ public record RouterContext(
     public RouterContext {
         subscriptions = List.copyOf(subscriptions);
     }
-
-    /** Assumes that the topics of every subscription exist. */
-    public RouterContext(
-            Topics topics,
-            List<String> subscriptions,
-            RoutingDecider decider,
-            RowPolicies rules,
-            RouterMetrics metrics,
-            InstantSource clock) {
-        this(topics, subscriptions, decider, rules, metrics, clock, any -> true);
-    }
 }

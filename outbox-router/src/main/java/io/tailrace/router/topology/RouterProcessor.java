@@ -48,7 +48,6 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     public void init(ProcessorContext<byte[], OutgoingRecord> context) {
         super.init(context);
         TaskLaneMetrics taskMetrics = dependencies.metrics().registerTask();
-
         laneMetrics = taskMetrics;
         // A revived task still has a punctuator that refers to its previous TaskRouter.
         timer.cancel();
@@ -58,8 +57,9 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
                 store(RouterTopology.WAITING_STORE),
                 store(RouterTopology.DUE_STORE),
                 store(RouterTopology.HISTORY_STORE));
+        RouterSink sink = new RouterSink(context, dependencies.clock());
         TaskRouter taskRouter =
-                new TaskRouter(dependencies, stores, taskMetrics, this::forward, FailureClassifier::isSystemic);
+                new TaskRouter(dependencies, stores, taskMetrics, sink::send, FailureClassifier::isSystemic);
         if (StreamsConfig.AT_LEAST_ONCE.equals(context().appConfigs().get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG))) {
             taskRouter.repairOnStart();
         }
@@ -122,20 +122,6 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
                         Duration.ofMillis(delayMillis),
                         PunctuationType.WALL_CLOCK_TIME,
                         instant -> onTimer(taskRouter));
-    }
-
-    /**
-     * Uses the current time as the timestamp, so that retention starts when the row is routed, however long it has
-     * waited.
-     */
-    private void forward(OutgoingRecord outgoing) {
-        Bytes key = outgoing.key();
-        context()
-                .forward(new Record<>(
-                        key == null ? null : key.array(),
-                        outgoing,
-                        dependencies.clock().millis(),
-                        KafkaHeaders.toKafka(outgoing.headers())));
     }
 
     private ByteStore store(String name) {

@@ -5,7 +5,6 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.output.OutgoingRecord;
 import java.util.HashMap;
@@ -20,6 +19,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.AutoOffsetReset;
 import org.apache.kafka.streams.Topology;
 import org.apache.kafka.streams.processor.TimestampExtractor;
@@ -27,7 +27,6 @@ import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.StoreBuilder;
 import org.apache.kafka.streams.state.Stores;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Defines the router's Kafka Streams topology: input topics, processor, state stores and sink. It has a single
@@ -93,7 +92,7 @@ public final class RouterTopology {
                         SINK,
                         (key, outgoing, context) -> outgoing.topic(),
                         new ByteArraySerializer(),
-                        (topic, outgoing) -> valueOf(outgoing),
+                        (topic, outgoing) -> RouterSink.valueOf(outgoing),
                         ROUTER);
     }
 
@@ -167,14 +166,8 @@ public final class RouterTopology {
                 .toList();
     }
 
-    private static byte @Nullable [] valueOf(OutgoingRecord outgoing) {
-        Bytes value = outgoing.value();
-        return value == null ? null : value.array();
-    }
-
     /** Builds a store with a changelog and no cache, because writes are small and rarely read back. */
-    private static StoreBuilder<KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[]>> store(
-            KeyValueBytesStoreSupplier store) {
+    private static StoreBuilder<KeyValueStore<Bytes, byte[]>> store(KeyValueBytesStoreSupplier store) {
         return Stores.keyValueStoreBuilder(store, Serdes.Bytes(), Serdes.ByteArray())
                 .withLoggingEnabled(Map.of())
                 .withCachingDisabled();

@@ -166,7 +166,8 @@ class RecordFailureTest {
                         new RecordRedactor(Secrets.NONE, topics, RouterTestDriver.MAX_BYTES, true, List.of()),
                         new DeadLetterFormat(2 << 20, false)),
                 new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()),
-                this::now);
+                this::now,
+                any -> true);
     }
 
     /** Kafka Streams revives a corrupted task with the same processor and keeps its punctuators. */

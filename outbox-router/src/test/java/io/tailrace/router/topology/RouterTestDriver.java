@@ -141,11 +141,9 @@ final class RouterTestDriver implements AutoCloseable {
         if (!instance.exactlyOnce()) {
             settings.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.AT_LEAST_ONCE);
         }
-        driver = new TopologyTestDriver(
-                RouterTopology.build(
-                        new RouterContext(topics, instance.subscriptions(), decider, rowRules, metrics, clock), stores),
-                settings,
-                START);
+        RouterContext routerContext =
+                new RouterContext(topics, instance.subscriptions(), decider, rowRules, metrics, clock, any -> true);
+        driver = new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, START);
     }
 
     /** Replaces the routes, as a configuration reload does. */

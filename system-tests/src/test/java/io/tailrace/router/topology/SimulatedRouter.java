@@ -289,7 +289,8 @@ public final class SimulatedRouter implements AutoCloseable {
                 new LaneLimits(options.laneRows(), 1 << 30, 1_000),
                 new RecordRedactor(RedactConfig.NONE.secrets(), topics, options.maxMessageBytes(), false, List.of()),
                 new DeadLetterFormat(options.maxMessageBytes() + TopicsConfig.OVERHEAD_BYTES, false));
-        RouterContext routerContext = new RouterContext(topics, List.of(SUBSCRIPTION), decider, rules, METRICS, clock);
+        RouterContext routerContext =
+                new RouterContext(topics, List.of(SUBSCRIPTION), decider, rules, METRICS, clock, any -> true);
         return new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, Instant.ofEpochMilli(0));
     }
 
