@@ -174,11 +174,7 @@ public final class DeadLetterAdmin {
      * @throws OperationFailedException if the database of the commands is unreachable
      */
     public ActionReport replay(String channel, DeadLetterFilter filter, OperatorRequest request) {
-        return replay(channel, filter, request, DeadLetterTransactions.BATCH_ROWS);
-    }
-
-    ActionReport replay(String channel, DeadLetterFilter filter, OperatorRequest request, int batchRows) {
-        return replay(channel, filter, request, batchRows, Replay.Conditions.NONE);
+        return replay(channel, filter, request, DeadLetterTransactions.BATCH_ROWS, Replay.Conditions.NONE);
     }
 
     ActionReport replay(
@@ -193,7 +189,10 @@ public final class DeadLetterAdmin {
                     config, reader(channel), request, letters, (source, own) -> source.replay(own, conditions));
         }
         try (EventReplay replay = new EventReplay(config, reader(channel), request)) {
-            return replay.run(filter, batchRows, conditions);
+            return request.dryRun()
+                    ? replay.dryRun(filter, conditions)
+                    : new DeadLetterTransactions(config, channel, request, batchRows, replay::payloadBytes)
+                            .run(() -> replay.read(filter, conditions), replay::planBatch);
         }
     }
 

@@ -13,8 +13,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays dead letters of events or of a subscription. One Kafka transaction writes a row to the retry topic and
- * removes its dead letter, so no other state records the progress. One instance per replay. Not thread-safe.
+ * Plans the replay of events or of a subscription's rows. {@link DeadLetterTransactions} commits each row's retry
+ * record with its tombstone, so no other state records the progress. One instance per replay. Not thread-safe.
  */
 final class EventReplay implements AutoCloseable {
 
@@ -24,7 +24,6 @@ final class EventReplay implements AutoCloseable {
 
     private final TailraceConfig config;
     private final DeadLetterReader reader;
-    private final String channel;
     private final OperatorRequest request;
     private final PayloadRestorer restorer;
     private final RecordFetcher topic;
@@ -36,24 +35,22 @@ final class EventReplay implements AutoCloseable {
     EventReplay(TailraceConfig config, DeadLetterReader reader, OperatorRequest request) {
         this.config = config;
         this.reader = reader;
-        this.channel = reader.channel();
         this.request = request;
         this.restorer = new PayloadRestorer(config);
-        this.topic = new RecordFetcher(config.kafka(), config.topicNames().deadLetters(channel));
+        this.topic = new RecordFetcher(config.kafka(), config.topicNames().deadLetters(reader.channel()));
         this.records = new DeadLetterActionRecords(config, request);
     }
 
-    ActionReport run(DeadLetterFilter filter, int batchRows, Replay.Conditions conditions) {
-        if (request.dryRun()) {
-            return ActionReport.complete(
-                    request,
-                    read(filter, conditions).stream().map(this::evaluate).toList());
-        }
-        return new DeadLetterTransactions(config, channel, request, batchRows, restorer::replayBytes)
-                .run(() -> read(filter, conditions), this::planBatch);
+    ActionReport dryRun(DeadLetterFilter filter, Replay.Conditions conditions) {
+        return ActionReport.complete(
+                request, read(filter, conditions).stream().map(this::evaluate).toList());
     }
 
-    private List<DeadLetter> read(DeadLetterFilter filter, Replay.Conditions conditions) {
+    long payloadBytes(DeadLetter letter) {
+        return restorer.replayBytes(letter);
+    }
+
+    List<DeadLetter> read(DeadLetterFilter filter, Replay.Conditions conditions) {
         List<DeadLetter> selected;
         if (conditions.countsNewer()) {
             DeadLetterReader.Snapshot letters = reader.snapshot(filter);
@@ -75,7 +72,7 @@ final class EventReplay implements AutoCloseable {
     }
 
     /** Reads the payloads of one batch. */
-    private List<PlannedWrite> planBatch(List<DeadLetter> batch) {
+    List<PlannedWrite> planBatch(List<DeadLetter> batch) {
         Map<String, DeadLetter> withPayload = reader.fetch(topic, batch);
         return batch.stream()
                 .map(summary -> planStep(summary, withPayload.get(summary.letterId())))

@@ -180,7 +180,8 @@ class DeadLetterAdminTest {
     @Test
     void replayWritesEachRowOnceInKeyOrderAndRemovesLetters() {
         dlq.addEvents(100, 1);
-        ActionReport report = deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST, 7);
+        ActionReport report =
+                deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST, 7, Replay.Conditions.NONE);
         assertThat(report.count(Outcome.REPLAYED)).isEqualTo(100);
         assertThat(report.completion()).isEqualTo(Completion.COMPLETE);
         assertThat(retried().stream().map(record -> TopicReader.text(record.value())))
@@ -307,10 +308,11 @@ class DeadLetterAdminTest {
     void secondOperatorFencesFirstWithoutDuplicates() {
         dlq.addEvents(1000, 10);
         CompletableFuture<ActionReport> first = CompletableFuture.supplyAsync(
-                () -> deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST, 3));
+                () -> deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST, 3, Replay.Conditions.NONE));
         stack.reader().awaitCount(60, TIMEOUT, config.topicNames().retry(Topics.EVENTS));
-        ActionReport second = deadLetters.replay(
-                Topics.EVENTS, DeadLetterFilter.ALL, new OperatorRequest("replay-2", "another", false), 50);
+        OperatorRequest other = new OperatorRequest("replay-2", "another", false);
+        ActionReport second =
+                deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, other, 50, Replay.Conditions.NONE);
         ActionReport fenced = first.join();
         assertThat(second.completion()).isEqualTo(Completion.COMPLETE);
         assertThat(fenced.completion()).isEqualTo(Completion.FENCED);

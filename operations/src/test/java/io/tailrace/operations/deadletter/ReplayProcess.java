@@ -15,7 +15,8 @@ final class ReplayProcess {
                         Topics.EVENTS,
                         DeadLetterFilter.ALL,
                         new Replay.OperatorRequest("first", "killed", false),
-                        Integer.parseInt(arguments[2]));
+                        Integer.parseInt(arguments[2]),
+                        Replay.Conditions.NONE);
         System.out.println("done");
     }
 }
