@@ -72,7 +72,7 @@ final class CommandsBenchmark extends Benchmark {
     @Option(
             names = "--lead-in",
             defaultValue = "60",
-            description = "Seconds of load before latency is measured, to warm up the JIT compiler.")
+            description = "Seconds of load before drain and latency are measured, to warm up the JIT compiler.")
     private int leadIn;
 
     @Option(names = "--seconds", defaultValue = "20", description = "Duration of the latency measurement.")
@@ -113,7 +113,7 @@ final class CommandsBenchmark extends Benchmark {
         String recording = "%s-%s-%d".formatted(contender.text(), trial, run);
         CommandTrial runner = new CommandTrial(environment, options.warmRows(), contender, recording);
         Outcome outcome = switch (trial) {
-            case DRAIN -> runner.drain(commands, keys);
+            case DRAIN -> runner.drain(commands, keys, leadIn);
             case HOT_KEY -> runner.hotKey(hot);
             case BEHIND -> runner.blocked(hot, arriving);
             case LATENCY -> runner.latency(rate, leadIn, seconds);

@@ -27,7 +27,10 @@ public final class ContenderProcess implements Callable<Integer> {
     /** Reports that the warm-up is over and the pipeline processes live rows. */
     public static final String FOLLOWING = "following";
 
-    /** Followed by {@link ResourceUsage#json()}. In live mode it covers the time from {@link #FOLLOWING} until the stop. */
+    /** Asks a process in live mode to forget the resources that it has used so far. */
+    public static final String RESET = "reset";
+
+    /** Followed by {@link ResourceUsage#json()}. In live mode it covers the time from {@link #FOLLOWING} or {@link #RESET}. */
     public static final String RESULT = "result ";
 
     /** Followed by a row count: asks a process in live mode to exit after it has delivered that many rows. */
@@ -85,22 +88,30 @@ public final class ContenderProcess implements Callable<Integer> {
                         + new DrainMeter(pipeline, heap, postmaster).run(rows).json());
             } else {
                 pipeline.start();
-                CpuTimes before = CpuTimes.now(postmaster);
-                long startNanos = System.nanoTime();
-                heap.reset();
                 report(FOLLOWING);
-                awaitStop(pipeline);
-                ResourceUsage measured = new DrainMeter(pipeline, heap, postmaster)
-                        .measureSince(startNanos, before, pipeline.delivered(), 0);
-                report(RESULT + measured.json());
+                report(RESULT + measureUntilStop(pipeline, heap).json());
             }
         }
         return 0;
     }
 
-    private static void awaitStop(ContenderPipeline pipeline) throws IOException {
+    private ResourceUsage measureUntilStop(ContenderPipeline pipeline, HeapMonitor heap) throws IOException {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        String line = in.readLine();
+        while (true) {
+            CpuTimes before = CpuTimes.now(postmaster);
+            long startNanos = System.nanoTime();
+            long delivered = pipeline.delivered();
+            heap.reset();
+            String line = in.readLine();
+            if (!RESET.equals(line)) {
+                awaitRows(pipeline, line);
+                return new DrainMeter(pipeline, heap, postmaster)
+                        .measureSince(startNanos, before, pipeline.delivered() - delivered, 0);
+            }
+        }
+    }
+
+    private static void awaitRows(ContenderPipeline pipeline, @Nullable String line) {
         if (line == null || !line.startsWith(STOP)) {
             throw new IllegalStateException("expected '" + STOP + "' from the parent process, read '" + line + "'");
         }

@@ -7,6 +7,7 @@ import io.tailrace.benchmarks.harness.CommandSql.CommandMix;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Wait;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -61,19 +62,50 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
 
     @FunctionalInterface
     private interface Body {
-        Timing run(SqlRunner sql, EffectTable effects) throws SQLException;
+        Timing run(SqlRunner sql, EffectTable effects, ContenderJvm jvm) throws SQLException;
     }
 
-    /** Times a burst over many keys, from the first insert to the last effect. */
-    public Outcome drain(int commands, int keys) throws Exception {
-        return run(List.of(), (sql, effects) -> burst(sql, effects, commands, CommandMix.ofKeys(keys)));
+    /**
+     * Times a burst over many keys, from the first insert to the last effect.
+     *
+     * @param leadInSeconds unmeasured time with equal bursts. Until the JIT compilers of contender and broker are done,
+     *     they take a third of two cores
+     */
+    public Outcome drain(int commands, int keys, int leadInSeconds) throws Exception {
+        CommandMix mix = CommandMix.ofKeys(keys);
+        return run(List.of(), (sql, effects, jvm) -> {
+            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(leadInSeconds);
+            int unmeasured = 0;
+            while (System.nanoTime() - end < 0) {
+                double rate = burst(sql, effects, commands, mix).perSecond();
+                System.err.printf("lead-in, %s: %.0f/s%n", contender.text(), rate);
+                unmeasured += commands;
+                emptyTables(sql);
+                jvm.send(ContenderProcess.RESET);
+            }
+            Timing timed = burst(sql, effects, commands, mix);
+            return new Timing(timed.perSecond(), timed.latency(), unmeasured + commands, timed.outOfOrder());
+        });
+    }
+
+    /** Each burst starts with empty tables, because autovacuum is off. db-scheduler deletes a task after its effect. */
+    private static void emptyTables(SqlRunner sql) throws SQLException {
+        if (!Wait.until(
+                Duration.ofSeconds(EffectTable.TIMEOUT_SECONDS),
+                50,
+                () -> sql.texts("SELECT task_name FROM scheduled_tasks LIMIT 1").isEmpty())) {
+            throw new IllegalStateException("db-scheduler did not delete the tasks that it has run");
+        }
+        for (String table : CommandSql.TABLE_NAMES) {
+            sql.execute("TRUNCATE " + table + " RESTART IDENTITY");
+        }
     }
 
     /** Times a burst with one key. Peers get one thread, because they keep order only then. */
     public Outcome hotKey(int commands) throws Exception {
         return run(
                 contender.isTailrace() ? List.of() : List.of("--set=threads=1"),
-                (sql, effects) -> burst(sql, effects, commands, CommandMix.hot()));
+                (sql, effects, jvm) -> burst(sql, effects, commands, CommandMix.hot()));
     }
 
     /**
@@ -84,7 +116,7 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
      * @param arriving commands added to the key per second throughout
      */
     public Outcome blocked(int blocked, int arriving) throws Exception {
-        return run(List.of(), (sql, effects) -> {
+        return run(List.of(), (sql, effects, jvm) -> {
             sql.execute(CommandSql.fill(
                     contender,
                     FIRST_BURST_NUMBER,
@@ -125,7 +157,7 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
      * @param leadInSeconds unmeasured time at the same rate, to warm up the JIT compiler
      */
     public Outcome latency(int perSecond, int leadInSeconds, int seconds) throws Exception {
-        return run(List.of(), (sql, effects) -> {
+        return run(List.of(), (sql, effects, jvm) -> {
             CommandMix mix = CommandMix.ofKeys(FIRST_PACED_NUMBER).failing("n % 100 = 7");
             long maxSeconds = leadInSeconds + seconds + TimeUnit.MINUTES.toSeconds(1);
             PacedWriter writer = writer(sql, perSecond, maxSeconds, mix);
@@ -181,7 +213,7 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
                     .sql()
                     .execute(CommandSql.fill(contender, 0, PROBE_COMMANDS, 1, CommandMix.ofKeys(PROBE_COMMANDS)));
             effects.await(0, PROBE_COMMANDS);
-            Timing timing = body.run(postgres.measured().sql(), effects);
+            Timing timing = body.run(postgres.measured().sql(), effects, jvm);
             jvm.send(ContenderProcess.STOP + (PROBE_COMMANDS + timing.commands()));
             ResourceUsage measured = jvm.result();
             return new Outcome(
