@@ -1,5 +1,6 @@
 package io.tailrace.broker;
 
+import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -87,6 +88,13 @@ public final class AdminCalls {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         await(admin.listOffsets(request).all()).forEach((partition, found) -> offsets.put(partition, found.offset()));
         return offsets;
+    }
+
+    /** Lists the high watermarks with an admin client of its own. */
+    public static Map<TopicPartition, Long> highWatermarks(KafkaConfig kafka, Collection<TopicPartition> partitions) {
+        try (Admin admin = KafkaClients.admin(kafka)) {
+            return listOffsets(admin, partitions, OffsetSpec.latest());
+        }
     }
 
     public static Map<TopicPartition, OffsetAndMetadata> committedOffsets(Admin admin, String group) {

@@ -5,7 +5,6 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +13,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -87,7 +84,7 @@ public final class CompactedTopicReader {
             List<TopicPartition> partitions = scan.partitions(topic).stream()
                     .filter(partition -> partitionFilter.test(partition.partition()))
                     .toList();
-            scan.read(scan.beginningOffsets(partitions), highWatermarks(partitions), timeout, reader);
+            scan.read(scan.beginningOffsets(partitions), AdminCalls.highWatermarks(kafka, partitions), timeout, reader);
         }
     }
 
@@ -97,7 +94,7 @@ public final class CompactedTopicReader {
      */
     public Optional<LatestRecord> read(Bytes key, Duration timeout) {
         try (TopicScanner scan = new TopicScanner(kafka, Map.of())) {
-            Map<TopicPartition, Long> ends = highWatermarks(scan.partitions(topic));
+            Map<TopicPartition, Long> ends = AdminCalls.highWatermarks(kafka, scan.partitions(topic));
             for (long window = INITIAL_SEARCH_WINDOW; ; window *= WINDOW_GROWTH_FACTOR) {
                 Map<TopicPartition, Long> from = scan.offsetsBefore(ends, window);
                 List<ConsumerRecord<byte[], byte[]>> last = new ArrayList<>(1);
@@ -115,12 +112,6 @@ public final class CompactedTopicReader {
                     return Optional.empty();
                 }
             }
-        }
-    }
-
-    private Map<TopicPartition, Long> highWatermarks(Collection<TopicPartition> partitions) {
-        try (Admin admin = KafkaClients.admin(kafka)) {
-            return AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest());
         }
     }
 

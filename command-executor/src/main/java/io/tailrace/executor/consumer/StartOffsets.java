@@ -7,7 +7,6 @@ import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -34,12 +33,14 @@ final class StartOffsets {
     /** The id hash of each routed topic, as the current consumer first saw it. */
     private final Map<String, String> topicIdHashes = new HashMap<>();
 
-    private final PartitionBarriers barriers = new PartitionBarriers(this::highWatermarks);
+    private final PartitionBarriers barriers;
 
     StartOffsets(TailraceConfig config, ConsumerSpec spec, Duration timeout) {
         this.config = config;
         this.spec = spec;
         this.timeout = timeout;
+        // Not the last stable offsets: committed events of a moved key may follow another router's open transaction.
+        this.barriers = new PartitionBarriers(lower -> AdminCalls.highWatermarks(config.kafka(), lower));
     }
 
     /** Whether a topic was recreated, which invalidates the consumer's positions. */
@@ -85,13 +86,6 @@ final class StartOffsets {
         }
 
         return readable;
-    }
-
-    /** Not the last stable offsets: committed events of a moved key may follow another router's open transaction. */
-    private Map<TopicPartition, Long> highWatermarks(List<TopicPartition> lower) {
-        try (Admin admin = KafkaClients.admin(config.kafka())) {
-            return AdminCalls.listOffsets(admin, lower, OffsetSpec.latest());
-        }
     }
 
     /** Moves the client past deleted transaction markers. Returns the new positions; none if records may be gone. */
