@@ -1,11 +1,15 @@
 package io.tailrace.broker;
 
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
 
 /** Converts between Kafka record headers and Tailrace's {@link Headers}, preserving bytes and order. */
 public final class KafkaHeaders {
@@ -19,6 +23,12 @@ public final class KafkaHeaders {
             headers.add(header.key(), value == null ? null : Bytes.of(value));
         }
         return headers.build();
+    }
+
+    /** Reads one header as text without converting the others; null if it is absent. */
+    public static @Nullable String text(ConsumerRecord<?, ?> record, HeaderName name) {
+        Header header = record.headers().lastHeader(name.key());
+        return header == null || header.value() == null ? null : new String(header.value(), StandardCharsets.UTF_8);
     }
 
     public static org.apache.kafka.common.header.Headers toKafka(Headers headers) {

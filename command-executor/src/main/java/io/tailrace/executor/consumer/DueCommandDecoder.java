@@ -54,7 +54,7 @@ final class DueCommandDecoder implements DueRecordDecoder {
     /** The executors of another source read the same topics in their own group. */
     @Override
     public boolean accepts(ConsumerRecord<byte[], byte[]> record) {
-        String source = DueRecordDecoder.headerText(record, HeaderName.CE_SOURCE);
+        String source = KafkaHeaders.text(record, HeaderName.CE_SOURCE);
         if (source == null || source.equals(ownSource)) {
             return true;
         }

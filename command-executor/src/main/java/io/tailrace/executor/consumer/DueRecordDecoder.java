@@ -3,10 +3,8 @@ package io.tailrace.executor.consumer;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
-import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /** Filters and decodes the Kafka records that an executor consumes. */
@@ -51,10 +49,5 @@ public interface DueRecordDecoder {
             throw new MalformedRecordException("header ce_partitionkey contains a NUL character");
         }
         return key;
-    }
-
-    static @Nullable String headerText(ConsumerRecord<byte[], byte[]> record, HeaderName name) {
-        Header header = record.headers().lastHeader(name.key());
-        return header == null || header.value() == null ? null : new String(header.value(), StandardCharsets.UTF_8);
     }
 }

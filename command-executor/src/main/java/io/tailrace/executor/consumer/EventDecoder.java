@@ -45,13 +45,13 @@ public final class EventDecoder implements DueRecordDecoder {
 
     @Override
     public boolean accepts(ConsumerRecord<byte[], byte[]> record) {
-        if (!ownSource.equals(DueRecordDecoder.headerText(record, HeaderName.CE_SOURCE))) {
+        if (!ownSource.equals(KafkaHeaders.text(record, HeaderName.CE_SOURCE))) {
             return false;
         }
         if (record.topic().equals(redeliveryTopic)) {
             return true;
         }
-        String name = DueRecordDecoder.headerText(record, HeaderName.CE_TYPE);
+        String name = KafkaHeaders.text(record, HeaderName.CE_TYPE);
         return name != null
                 && RowName.event(name)
                         .name()
@@ -141,7 +141,7 @@ public final class EventDecoder implements DueRecordDecoder {
     }
 
     private static OptionalInt versionHeader(ConsumerRecord<byte[], byte[]> record) {
-        String declared = DueRecordDecoder.headerText(record, HeaderName.CE_EVENTVERSION);
+        String declared = KafkaHeaders.text(record, HeaderName.CE_EVENTVERSION);
         try {
             return declared == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(declared));
         } catch (NumberFormatException e) {

@@ -1,5 +1,6 @@
 package io.tailrace.proof.capture;
 
+import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.embedded.harness.SqlRunner;
@@ -11,9 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
 
 /**
  * Reads the tables and the raw topics into a {@link CaptureChecker}, after all writers have stopped. A final marker row
@@ -84,7 +85,6 @@ public final class CaptureAudit {
     }
 
     private static String header(ConsumerRecord<byte[], byte[]> record, HeaderName name) {
-        Header header = record.headers().lastHeader(name.key());
-        return header == null || header.value() == null ? "(none)" : new String(header.value(), StandardCharsets.UTF_8);
+        return Objects.requireNonNullElse(KafkaHeaders.text(record, name), "(none)");
     }
 }
