@@ -46,9 +46,4 @@ public final class PartitionBarriers {
                 .mapToObj(number -> new TopicPartition(added.topic(), number))
                 .toList();
     }
-
-    /** Forgets all barriers; each is set again at its next check. */
-    public void clear() {
-        barriers.clear();
-    }
 }

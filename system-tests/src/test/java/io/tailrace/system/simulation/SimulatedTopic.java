@@ -25,8 +25,7 @@ final class SimulatedTopic {
     private final String topic;
     private final List<List<DueRecord>> unfinished = new ArrayList<>(List.of(new ArrayList<>()));
     private final long[] endOffsets = new long[MAX_PARTITIONS];
-    private final PartitionBarriers barriers = new PartitionBarriers(lower ->
-            lower.stream().collect(Collectors.toMap(each -> each, each -> endOffsets[each.partition()])));
+    private PartitionBarriers barriers = newBarriers();
 
     SimulatedTopic(String topic) {
         this.topic = topic;
@@ -64,7 +63,12 @@ final class SimulatedTopic {
 
     /** Simulates an executor crash: the successor knows only the committed offsets. */
     void reassign() {
-        barriers.clear();
+        barriers = newBarriers();
+    }
+
+    private PartitionBarriers newBarriers() {
+        return new PartitionBarriers(
+                lower -> lower.stream().collect(Collectors.toMap(each -> each, each -> endOffsets[each.partition()])));
     }
 
     private Map<TopicPartition, OffsetAndMetadata> committed(Set<TopicPartition> partitions) {
