@@ -32,10 +32,6 @@ public record DestinationStatus(State state, int maxMessageBytes, String detail,
         Objects.requireNonNull(detail, "detail");
     }
 
-    public static DestinationStatus writable(int maxMessageBytes) {
-        return writable(maxMessageBytes, 1);
-    }
-
     public static DestinationStatus writable(int maxMessageBytes, int partitions) {
         return new DestinationStatus(State.WRITABLE, maxMessageBytes, "", partitions);
     }

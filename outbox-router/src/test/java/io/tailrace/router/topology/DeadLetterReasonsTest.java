@@ -67,7 +67,7 @@ class DeadLetterReasonsTest {
     @Test
     void deadLettersEventTooLargeForDestination() {
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
-            driver.destinations.put("shop.events.sales", DestinationStatus.writable(100));
+            driver.destinations.put("shop.events.sales", DestinationStatus.writable(100, 1));
             driver.sendEvent("row", "sales.order-placed", HUGE_KEY);
             destination = "shop.events.sales";
             assertOneDeadLetter(driver, "too-large", 1);

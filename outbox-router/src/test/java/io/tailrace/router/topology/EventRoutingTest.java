@@ -165,7 +165,7 @@ class EventRoutingTest {
                     "k",
                     null);
             driver.pipe(driver.topics.rawEvents(), Headers.empty(), null, "what is this");
-            driver.destinations.put("shop.events.big", DestinationStatus.writable(100));
+            driver.destinations.put("shop.events.big", DestinationStatus.writable(100, 1));
             driver.sendEvent("large", "big.event", "k");
 
             List<RouterTestDriver.OutputRecord> dead = driver.read(DLQ);
@@ -292,7 +292,7 @@ class EventRoutingTest {
             assertThat(driver.readIds("shop.events.retry"))
                     .as("one waiting notice")
                     .containsExactly("e1");
-            driver.destinations.put(DESTINATION, DestinationStatus.writable(1 << 20));
+            driver.destinations.put(DESTINATION, DestinationStatus.writable(1 << 20, 1));
             driver.advance(Duration.ofMinutes(5));
             assertThat(driver.readIds(DESTINATION)).containsExactly("e1", "e2", "e3", "e4", "e5");
             assertThat(driver.readIds(DLQ)).isEmpty();

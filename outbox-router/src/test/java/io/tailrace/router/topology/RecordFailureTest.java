@@ -155,7 +155,7 @@ class RecordFailureTest {
     private RouterContext dependencies(RoutesConfig routes) {
         RetryPolicy retry = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
         RoutingTable compiled = RoutingTable.compile(routes, retry, topics, List.of(), new ArrayList<>());
-        RoutingDecider decider = new RoutingDecider(() -> compiled, topic -> DestinationStatus.writable(1 << 20));
+        RoutingDecider decider = new RoutingDecider(() -> compiled, topic -> DestinationStatus.writable(1 << 20, 1));
         return new RouterContext(
                 topics,
                 List.of(),

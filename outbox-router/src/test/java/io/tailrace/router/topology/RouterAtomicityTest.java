@@ -58,7 +58,7 @@ class RouterAtomicityTest {
             driver -> driver.sendEvent("alone", "sales.placed", null),
             driver -> driver.destinations.clear(),
             driver -> driver.advance(Duration.ofSeconds(13)),
-            driver -> driver.destinations.put(DESTINATION, DestinationStatus.writable(100)),
+            driver -> driver.destinations.put(DESTINATION, DestinationStatus.writable(100, 1)),
             driver -> driver.sendEvent("poison", "sales.placed", "k"),
             driver -> driver.sendEvent("behind it", "sales.placed", "k"),
             driver -> driver.destinations.clear(),

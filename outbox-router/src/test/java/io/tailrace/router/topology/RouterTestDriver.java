@@ -155,7 +155,7 @@ final class RouterTestDriver implements AutoCloseable {
         if (destinationError != null) {
             throw destinationError;
         }
-        return destinations.getOrDefault(topic, DestinationStatus.writable(1 << 20));
+        return destinations.getOrDefault(topic, DestinationStatus.writable(1 << 20, 1));
     }
 
     /** Sends an event in the engine's format. */

@@ -60,7 +60,7 @@ class RoutingRulesTest {
     @Test
     void writesToNeitherTopicIfTooLargeForOne() {
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT, WITH_LEGACY_TOPIC)) {
-            driver.destinations.put("old.sales.order.1", DestinationStatus.writable(10));
+            driver.destinations.put("old.sales.order.1", DestinationStatus.writable(10, 1));
             driver.sendEvent("a", "sales.order", "k");
             assertThat(driver.readIds("new.sales")).isEmpty();
             assertThat(driver.read("shop.events.dlq"))

@@ -166,7 +166,7 @@ class StoppedEventKeyTest {
     void payloadOfStoppedRowDoesNotCountTowardLaneLimit() {
         try (RouterTestDriver driver =
                 new RouterTestDriver(new LaneLimits(10, 2_000, 10), RoutesConfig.Default.NONE, LEDGER)) {
-            driver.destinations.put(DESTINATION, DestinationStatus.writable(100));
+            driver.destinations.put(DESTINATION, DestinationStatus.writable(100, 1));
             driver.pipe(
                     driver.topics.rawEvents(),
                     RouterTestDriver.rawHeaders("poison", "ledger.posted", "k", RecordKind.EVENT),
@@ -217,7 +217,7 @@ class StoppedEventKeyTest {
     @Test
     void deadLetterWithoutKeyBlocksNoRows() {
         try (RouterTestDriver driver = new RouterTestDriver(RoutesConfig.Default.NONE, LEDGER)) {
-            driver.destinations.put(DESTINATION, DestinationStatus.writable(100));
+            driver.destinations.put(DESTINATION, DestinationStatus.writable(100, 1));
             driver.sendEvent("poison", "ledger.posted", null);
             assertThat(driver.readIds(DLQ)).containsExactly("poison");
             driver.destinations.clear();
@@ -236,7 +236,7 @@ class StoppedEventKeyTest {
     void replayIsMarkedLateOnlyAfterNewerRowsOfItsKey() {
         try (RouterTestDriver driver = new RouterTestDriver(RoutesConfig.Default.NONE, SALES)) {
             for (String key : List.of("quiet", "busy")) {
-                driver.destinations.put("shop.events.sales", DestinationStatus.writable(100));
+                driver.destinations.put("shop.events.sales", DestinationStatus.writable(100, 1));
                 driver.sendEvent("dead-" + key, "sales.placed", key);
                 driver.destinations.clear();
             }
@@ -265,7 +265,7 @@ class StoppedEventKeyTest {
     }
 
     private static void sendOversizedEvent(RouterTestDriver driver) {
-        driver.destinations.put(DESTINATION, DestinationStatus.writable(100));
+        driver.destinations.put(DESTINATION, DestinationStatus.writable(100, 1));
         driver.sendEvent("poison", "ledger.posted", "k");
         driver.destinations.clear();
     }

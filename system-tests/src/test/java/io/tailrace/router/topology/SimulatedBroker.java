@@ -74,7 +74,7 @@ public final class SimulatedBroker implements DestinationLookup {
                 .orElse(
                         down.contains(topic)
                                 ? DestinationStatus.down(DestinationStatus.State.UNAVAILABLE, "simulated")
-                                : DestinationStatus.writable(1 << 20));
+                                : DestinationStatus.writable(1 << 20, 1));
     }
 
     @Override
