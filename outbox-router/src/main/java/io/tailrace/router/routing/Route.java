@@ -33,9 +33,4 @@ public record Route(
         Objects.requireNonNull(onDeadLetter, "onDeadLetter");
         Objects.requireNonNull(rule, "rule");
     }
-
-    /** The canonical destination. */
-    public String topic() {
-        return topics.get(0);
-    }
 }
