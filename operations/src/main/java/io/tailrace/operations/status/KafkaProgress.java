@@ -9,7 +9,6 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.operations.OperationFailedException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -55,13 +54,6 @@ public record KafkaProgress(
      * @param oldest the age of the oldest unfinished record, or zero
      */
     public record Group(int members, Map<TopicPartition, Long> offsets, long backlog, Duration oldest) {}
-
-    /** @throws OperationFailedException if Kafka is unreachable or refuses a call */
-    public static KafkaProgress read(TailraceConfig config, Clock clock) {
-        try (KafkaWatch watch = new KafkaWatch(config, clock)) {
-            return watch.progress();
-        }
-    }
 
     static KafkaConfig withTimeouts(TailraceConfig config) {
         return ClientSettings.withShortTimeouts(config.kafka(), READ_TIMEOUT);

@@ -75,7 +75,7 @@ class FlowReportTest {
                 stages.add(router(config, clock));
             }
 
-            assertThat(KafkaProgress.read(config, clock).captureAges()).containsEntry("shop", Duration.ofSeconds(7));
+            assertThat(progress(config, clock).captureAges()).containsEntry("shop", Duration.ofSeconds(7));
             producer.abortTransaction();
             assertThat(stages.get(0).oldest()).contains(Duration.ofSeconds(5));
             assertThat(stages.get(1).backlog()).contains(0L);
@@ -138,8 +138,14 @@ class FlowReportTest {
     }
 
     private static Stage router(TailraceConfig config, Clock clock) {
-        return FlowReport.of(config, Map.of(), Optional.of(KafkaProgress.read(config, clock)))
+        return FlowReport.of(config, Map.of(), Optional.of(progress(config, clock)))
                 .stages()
                 .get(1);
+    }
+
+    private static KafkaProgress progress(TailraceConfig config, Clock clock) {
+        try (KafkaWatch watch = new KafkaWatch(config, clock)) {
+            return watch.progress();
+        }
     }
 }
