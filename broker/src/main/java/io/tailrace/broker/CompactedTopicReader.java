@@ -55,19 +55,12 @@ public final class CompactedTopicReader {
     }
 
     /**
-     * Returns the latest record of each key that is not deleted, in offset order within a partition.
+     * Maps the latest record of each key that is not deleted, in offset order within a partition. Keeps only the mapped
+     * values in memory.
      *
      * @param timeout the maximum wait for the next record; must exceed the writers' transaction timeout
-     * @throws TimeoutException if that wait expires before the end of a partition
-     */
-    public Map<Bytes, LatestRecord> read(Duration timeout) {
-        return read(timeout, Optional::of);
-    }
-
-    /**
-     * Like {@link #read(Duration)}, but keeps only the mapped values in memory.
-     *
      * @param mapper returns empty to drop a record
+     * @throws TimeoutException if that wait expires before the end of a partition
      */
     public <T> Map<Bytes, T> read(Duration timeout, Function<LatestRecord, Optional<T>> mapper) {
         Map<Bytes, T> kept = new LinkedHashMap<>();

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -191,7 +192,7 @@ class SharedIdsTest {
     /** Returns the values that survive compaction, which are also those that release 0.1.0 reads. */
     private List<String> compacted(String channel) {
         return new CompactedTopicReader(config.kafka(), config.topicNames().deadLetters(channel))
-                .read(TIMEOUT).values().stream()
+                .read(TIMEOUT, Optional::of).values().stream()
                         .map(live -> live.value().utf8())
                         .toList();
     }
