@@ -99,11 +99,11 @@ class StoppedKeysPipelineTest {
                         .count(Outcome.REPLAYED))
                 .isEqualTo(1);
         assertThat(pipeline.deadLetters()
-                        .skip(Topics.COMMANDS, Set.of(text(dead.get(1))), request())
+                        .skip(Topics.COMMANDS, DeadLetterFilter.ofRows(Set.of(text(dead.get(1)))), request())
                         .rows())
                 .extracting(Replay.LetterResult::text)
                 .containsExactly("skipped: unblocks 2 newer rows");
-        pipeline.deadLetters().discard(Topics.COMMANDS, Set.of(text(dead.get(2))), request());
+        pipeline.deadLetters().discard(Topics.COMMANDS, DeadLetterFilter.ofRows(Set.of(text(dead.get(2)))), request());
 
         awaitEffects("replayed", 1, 2, 3, 4);
         awaitEffects("skipped", 1, 3, 4);
@@ -115,7 +115,7 @@ class StoppedKeysPipelineTest {
                 .as("each follower is dispatched exactly once")
                 .isEqualTo(followers.stream().collect(Collectors.toMap(UUID::toString, id -> 1L)));
         assertThat(pipeline.deadLetters()
-                        .skip(Topics.COMMANDS, Set.of(text(dead.get(1))), request())
+                        .skip(Topics.COMMANDS, DeadLetterFilter.ofRows(Set.of(text(dead.get(1)))), request())
                         .count(Outcome.NOT_HALTED))
                 .isEqualTo(1);
 
@@ -149,11 +149,11 @@ class StoppedKeysPipelineTest {
                         .count(Outcome.REPLAYED))
                 .isEqualTo(1);
         assertThat(pipeline.deadLetters()
-                        .skip(billing, Set.of(text(dead.get(1))), request())
+                        .skip(billing, DeadLetterFilter.ofRows(Set.of(text(dead.get(1)))), request())
                         .rows())
                 .extracting(Replay.LetterResult::text)
                 .containsExactly("skipped: unblocks 2 newer rows");
-        pipeline.deadLetters().discard(billing, Set.of(text(dead.get(2))), request());
+        pipeline.deadLetters().discard(billing, DeadLetterFilter.ofRows(Set.of(text(dead.get(2)))), request());
 
         awaitEffects("events-replayed", 1, 2, 3, 4);
         awaitEffects("events-skipped", 1, 3, 4);

@@ -211,10 +211,6 @@ public final class DeadLetterAdmin {
         return new DeadLetterActions(config, reader(channel), request).discard(requireCriteria(filter, "discard"));
     }
 
-    public ActionReport discard(String channel, Set<String> rowIds, OperatorRequest request) {
-        return discard(channel, DeadLetterFilter.ofRows(rowIds), request);
-    }
-
     /**
      * Lets stopped keys ({@code halt-key}) continue past their dead letters. The dead letters are kept and can be
      * replayed later, out of order.
@@ -228,10 +224,6 @@ public final class DeadLetterAdmin {
      */
     public ActionReport skip(String channel, DeadLetterFilter filter, OperatorRequest request) {
         return new DeadLetterActions(config, reader(channel), request).skip(requireCriteria(filter, "skip"));
-    }
-
-    public ActionReport skip(String channel, Set<String> rowIds, OperatorRequest request) {
-        return skip(channel, DeadLetterFilter.ofRows(rowIds), request);
     }
 
     private static DeadLetterFilter requireCriteria(DeadLetterFilter filter, String action) {

@@ -205,12 +205,12 @@ class CommandDeadLettersTest {
             worker.setAutoCommit(false);
             worker.createStatement()
                     .execute("SELECT FROM tailrace.internal_command WHERE id = '" + LOCKED + "' FOR UPDATE");
-            assertThat(texts(deadLetters.discard(Topics.COMMANDS, all, DRY)))
+            assertThat(texts(deadLetters.discard(Topics.COMMANDS, DeadLetterFilter.ofRows(all), DRY)))
                     .containsAllEntriesOf(kept)
                     .containsEntry(DEAD, "would-clear: row dead, it is cancelled first")
                     .containsEntry(GONE, "would-clear: row gone");
             assertThat(status(DEAD)).isEqualTo("DEAD");
-            assertThat(texts(deadLetters.discard(Topics.COMMANDS, all, REQUEST)))
+            assertThat(texts(deadLetters.discard(Topics.COMMANDS, DeadLetterFilter.ofRows(all), REQUEST)))
                     .containsAllEntriesOf(kept)
                     .containsEntry(DEAD, "cleared: row dead, cancelled")
                     .containsEntry(GONE, "cleared: row gone");
@@ -280,7 +280,7 @@ class CommandDeadLettersTest {
                         Map.of(
                                 request,
                                 "malformed: a control record, not a row: if it was an operator's action, repeat that; then discard this letter"));
-        assertThat(texts(deadLetters.discard(Topics.COMMANDS, Set.of(request), REQUEST)))
+        assertThat(texts(deadLetters.discard(Topics.COMMANDS, DeadLetterFilter.ofRows(Set.of(request)), REQUEST)))
                 .isEqualTo(Map.of(request, "cleared: a control record, not a row"));
         assertThat(deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL)).isEmpty();
     }

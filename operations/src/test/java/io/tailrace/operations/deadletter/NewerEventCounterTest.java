@@ -112,7 +112,7 @@ class NewerEventCounterTest {
         assertThat(deadLetters
                         .skip(
                                 Topics.EVENTS,
-                                Set.of(both.get(1).letterId()),
+                                DeadLetterFilter.ofRows(Set.of(both.get(1).letterId())),
                                 new OperatorRequest("s", "operator", false))
                         .rows())
                 .extracting(row -> row.letter().orderingKey().orElse("") + " " + row.outcome())
@@ -133,7 +133,7 @@ class NewerEventCounterTest {
                         .byRow())
                 .as("a dead row that is waiting again does not stop its key")
                 .isEqualTo(Map.of("row-2", new StoppedKey(2, true)));
-        assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-0", "row-2", "row-5", "row-99"), DRY)))
+        assertThat(texts(deadLetters.skip(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-0", "row-2", "row-5", "row-99")), DRY)))
                 .isEqualTo(Map.of(
                         "row-0", "not-halted: this row does not stop its key",
                         "row-2", "would-skip: unblocks 2 newer rows",
@@ -142,11 +142,11 @@ class NewerEventCounterTest {
                 .isEmpty();
 
         writeLaneRow("k", 0, RowState.WAITING);
-        assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-2"), DRY)))
+        assertThat(texts(deadLetters.skip(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-2")), DRY)))
                 .isEqualTo(Map.of("row-2", "not-halted: the key has an earlier row"));
         writeChangelog("k", 0, null);
         OperatorRequest request = new OperatorRequest("s", "somebody", false).because("booked\nby hand");
-        assertThat(texts(deadLetters.skip(Topics.EVENTS, Set.of("row-2"), request)))
+        assertThat(texts(deadLetters.skip(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-2")), request)))
                 .isEqualTo(Map.of("row-2", "skipped: unblocks 2 newer rows"));
         assertThat(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL))
                 .as("the dead letter is kept")
@@ -173,7 +173,7 @@ class NewerEventCounterTest {
         writeLaneRow("k", 2, RowState.STOPPED);
         writeLaneRow("k", 3, RowState.WAITING);
         writeLaneRow("k", 4, RowState.WAITING);
-        assertThat(texts(deadLetters.discard(Topics.EVENTS, Set.of("row-0", "row-2", "row-5"), DRY)))
+        assertThat(texts(deadLetters.discard(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-0", "row-2", "row-5")), DRY)))
                 .isEqualTo(Map.of(
                         "row-0", "would-clear: discarded, unblocks 2 newer rows",
                         "row-2", "would-clear: discarded, the key has an earlier row",

@@ -59,14 +59,14 @@ class StoppedKeyActionsTest {
 
         assertThat(letters.findStoppedKeys(letters.list(BILLING, DeadLetterFilter.ALL)))
                 .isEqualTo(new StoppedKeys(Map.of(id(1), new StoppedKey(1, true)), true));
-        assertThat(texts(letters.skip(BILLING, Set.of(id(1), id(3)), DRY)))
+        assertThat(texts(letters.skip(BILLING, DeadLetterFilter.ofRows(Set.of(id(1), id(3))), DRY)))
                 .isEqualTo(Map.of(
                         id(1), "would-skip: unblocks 1 newer rows",
                         id(3), "not-halted: this row does not stop its key"));
-        assertThat(texts(letters.skip(BILLING, Set.of(id(1)), REQUEST)))
+        assertThat(texts(letters.skip(BILLING, DeadLetterFilter.ofRows(Set.of(id(1))), REQUEST)))
                 .isEqualTo(Map.of(id(1), "skipped: unblocks 1 newer rows"));
         assertThat(tables.inboxColumn(1, "halts")).isEqualTo("f");
-        assertThat(texts(letters.skip(Topics.COMMANDS, Set.of(id(11)), REQUEST)))
+        assertThat(texts(letters.skip(Topics.COMMANDS, DeadLetterFilter.ofRows(Set.of(id(11))), REQUEST)))
                 .isEqualTo(Map.of(id(11), "skipped: unblocks 0 newer rows"));
         assertThat(tables.column(11, "halts")).isEqualTo("f");
     }
@@ -112,8 +112,8 @@ class StoppedKeyActionsTest {
         String foreign =
                 "not-found: source %s is not configured".formatted(elsewhere().ceSource());
         for (OperatorRequest request : List.of(DRY, REQUEST)) {
-            assertThat(texts(letters.discard(BILLING, Set.of(id(1)), request))).isEqualTo(Map.of(id(1), foreign));
-            assertThat(texts(letters.skip(BILLING, Set.of(id(1)), request))).isEqualTo(Map.of(id(1), foreign));
+            assertThat(texts(letters.discard(BILLING, DeadLetterFilter.ofRows(Set.of(id(1))), request))).isEqualTo(Map.of(id(1), foreign));
+            assertThat(texts(letters.skip(BILLING, DeadLetterFilter.ofRows(Set.of(id(1))), request))).isEqualTo(Map.of(id(1), foreign));
         }
         assertThat(letters.discard(
                                 BILLING,
@@ -135,9 +135,9 @@ class StoppedKeyActionsTest {
             tables.updateInbox(n, "source = '" + elsewhere().ceSource() + "', ordering_key = 'k" + n + "'");
             before.add(BILLING, id(n), "k" + n, "inline", "{}");
         }
-        assertThat(texts(letters.skip(BILLING, Set.of(id(1)), REQUEST)))
+        assertThat(texts(letters.skip(BILLING, DeadLetterFilter.ofRows(Set.of(id(1))), REQUEST)))
                 .isEqualTo(Map.of(id(1), "skipped: unblocks 0 newer rows"));
-        assertThat(texts(letters.discard(BILLING, Set.of(id(2)), REQUEST)))
+        assertThat(texts(letters.discard(BILLING, DeadLetterFilter.ofRows(Set.of(id(2))), REQUEST)))
                 .isEqualTo(Map.of(id(2), "cleared: discarded"));
         assertThat(tables.inboxColumn(1, "concat(status, halts)")).isEqualTo("DEADf");
         assertThat(tables.inboxColumn(2, "concat(status, halts)")).isEqualTo("CANCELLEDf");
