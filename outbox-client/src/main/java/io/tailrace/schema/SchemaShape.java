@@ -103,17 +103,4 @@ final class SchemaShape {
         kept.keySet().removeIf(element -> !relations.contains(element.relation()));
         return new SchemaShape(kept);
     }
-
-    /** Formats the definitions as the file that {@link #expected} reads. */
-    String toTsv() {
-        return definitions.entrySet().stream()
-                .map(entry -> String.join(
-                                "\t",
-                                entry.getKey().relation(),
-                                entry.getKey().kind(),
-                                entry.getKey().name(),
-                                entry.getValue())
-                        + "\n")
-                .collect(Collectors.joining());
-    }
 }

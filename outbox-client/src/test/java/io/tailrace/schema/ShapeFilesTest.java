@@ -20,7 +20,7 @@ class ShapeFilesTest {
     void shapeFileMatchesMigratedSchema(Scope scope, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             SchemaTestDatabase.install(connection, scope);
-            String actual = SchemaShape.read(connection, TableNames.DEFAULT).toTsv();
+            String actual = toTsv(SchemaShape.read(connection, TableNames.DEFAULT));
             if (System.getProperty("tailrace.shape.update") != null) {
                 Files.writeString(
                         Path.of("src/main/resources/io/tailrace/schema", SchemaShape.resourceName(scope)), actual);
@@ -29,5 +29,14 @@ class ShapeFilesTest {
                     .as("after adding a migration, run this test with -Dtailrace.shape.update and review the diff")
                     .isEqualTo(SqlTemplate.readResource(SchemaShape.resourceName(scope)));
         }
+    }
+
+    /** Formats the definitions as the file that {@link SchemaShape#expected} reads. */
+    private static String toTsv(SchemaShape shape) {
+        StringBuilder file = new StringBuilder();
+        shape.definitions()
+                .forEach((element, definition) -> file.append(
+                        String.join("\t", element.relation(), element.kind(), element.name(), definition) + "\n"));
+        return file.toString();
     }
 }
