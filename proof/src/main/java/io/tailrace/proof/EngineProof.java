@@ -35,7 +35,7 @@ public final class EngineProof {
     public static ProofResult run(
             EngineProofSettings settings, Path directory, Consumer<String> progress, BooleanSupplier cancelled)
             throws IOException, SQLException {
-        try (Testbed testbed = new Testbed(directory, settings.timeout(), progress, cancelled);
+        try (Testbed testbed = new Testbed(directory, progress, cancelled);
                 WriterPool writers = new WriterPool(testbed.sql, settings.seed())) {
             return new EngineProof(settings, testbed).run(writers);
         }

@@ -1,7 +1,6 @@
 package io.tailrace.proof;
 
 import io.tailrace.proof.load.WorkloadKind;
-import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
@@ -13,13 +12,8 @@ import java.util.Set;
  * @param phases phases that run in order, on the same servers and rows
  * @param seed seeds the writers and the kill times; timing still varies between runs
  * @param resume selects Tailrace's engine or the control run
- * @param timeout the timeout of every wait
  */
-public record EngineProofSettings(
-        List<Phase> phases, long seed, WorkloadKind workload, ResumeMode resume, Duration timeout) {
-
-    /** Exceeds the default time for which Kafka keeps a dead client's transaction open. */
-    public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(180);
+public record EngineProofSettings(List<Phase> phases, long seed, WorkloadKind workload, ResumeMode resume) {
 
     /**
      * A phase of the run that injects one kind of fault repeatedly.
@@ -46,7 +40,6 @@ public record EngineProofSettings(
         phases = List.copyOf(phases);
         Objects.requireNonNull(workload, "workload");
         Objects.requireNonNull(resume, "resume");
-        Objects.requireNonNull(timeout, "timeout");
         if (resume == ResumeMode.STOCK && phases.stream().anyMatch(phase -> phase.fault() == Fault.ZOMBIE)) {
             throw new IllegalArgumentException(
                     "the zombie fault needs a standby, and unmodified Debezium (stock) has none; choose another fault");

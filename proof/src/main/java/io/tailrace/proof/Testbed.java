@@ -40,8 +40,10 @@ public final class Testbed implements AutoCloseable {
 
     private static final int BATCH_SIZE = 2_048;
 
+    /** The timeout of every wait. Exceeds the default time for which Kafka keeps a dead client's transaction open. */
+    public final Duration timeout = Duration.ofSeconds(180);
+
     public final Path directory;
-    public final Duration timeout;
     public final EmbeddedPostgres postgres;
     public final BrokerJvm broker;
     public final SqlRunner sql;
@@ -55,10 +57,9 @@ public final class Testbed implements AutoCloseable {
     private final String classPath;
 
     /** Starts both servers, and creates the schema and the engine's topics. */
-    public Testbed(Path directory, Duration timeout, Consumer<String> progress, BooleanSupplier cancelled)
+    public Testbed(Path directory, Consumer<String> progress, BooleanSupplier cancelled)
             throws IOException, SQLException {
         this.directory = Files.createDirectories(directory);
-        this.timeout = timeout;
         this.progress = progress;
         this.cancelled = cancelled;
         progress.accept("Starting PostgreSQL and a broker; data and logs are in " + directory);

@@ -65,7 +65,7 @@ class EngineProofTest {
             throws Exception {
         long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
         EngineProofSettings settings =
-                new EngineProofSettings(phases, seed, workload, resume, EngineProofSettings.DEFAULT_TIMEOUT);
+                new EngineProofSettings(phases, seed, workload, resume);
         ProofResult verdict = EngineProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());
         return verdict;

@@ -108,8 +108,7 @@ public final class ProveVerbs extends Verb.Group {
                     List.of(new EngineProofSettings.Phase(fault, kills)),
                     seed(),
                     workload,
-                    resume,
-                    EngineProofSettings.DEFAULT_TIMEOUT));
+                    resume));
             return prove((directory, progress, cancelled) -> {
                 ProofResult verdict = EngineProof.run(settings, directory, progress, cancelled);
                 return new PrintableResult(
@@ -164,7 +163,7 @@ public final class ProveVerbs extends Verb.Group {
         @Override
         public Integer call() throws IOException, SQLException {
             KillSettings settings = UsageError.ifInvalid(
-                    () -> new KillSettings(kills, seed(), guarantee, EngineProofSettings.DEFAULT_TIMEOUT));
+                    () -> new KillSettings(kills, seed(), guarantee));
             return prove((directory, progress, cancelled) ->
                     toResult(RouterProof.run(settings, directory, progress, cancelled)));
         }
@@ -231,7 +230,7 @@ public final class ProveVerbs extends Verb.Group {
         @Override
         public Integer call() throws IOException, SQLException {
             KillSettings settings = UsageError.ifInvalid(
-                    () -> new KillSettings(kills, seed(), guarantee, EngineProofSettings.DEFAULT_TIMEOUT));
+                    () -> new KillSettings(kills, seed(), guarantee));
             return prove((directory, progress, cancelled) -> toResult(
                     CommandsProof.run(settings, outage.orElse(Duration.ZERO), directory, progress, cancelled)));
         }

@@ -79,7 +79,7 @@ public final class CommandsProof {
             Consumer<String> progress,
             BooleanSupplier cancelled)
             throws IOException, SQLException {
-        try (Testbed testbed = new Testbed(directory, settings.timeout(), progress, cancelled)) {
+        try (Testbed testbed = new Testbed(directory, progress, cancelled)) {
             TailraceConfig config =
                     ExecutorChildSettings.routerConfig(testbed.childSettings(), directory.resolve("router"));
             try (OutboxRouter router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC());

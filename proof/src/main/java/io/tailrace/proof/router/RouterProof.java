@@ -82,7 +82,7 @@ public final class RouterProof {
     public static ProofResult run(
             KillSettings settings, Path directory, Consumer<String> progress, BooleanSupplier cancelled)
             throws IOException, SQLException {
-        try (Testbed testbed = new Testbed(directory, settings.timeout(), progress, cancelled);
+        try (Testbed testbed = new Testbed(directory, progress, cancelled);
                 Connection connection = testbed.sql.connect()) {
             connection.setAutoCommit(false);
             return new RouterProof(

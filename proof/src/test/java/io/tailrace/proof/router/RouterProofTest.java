@@ -3,7 +3,6 @@ package io.tailrace.proof.router;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.RouterConfig.Guarantee;
-import io.tailrace.proof.EngineProofSettings;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofResult;
 import java.nio.file.Path;
@@ -39,7 +38,7 @@ class RouterProofTest {
 
     private ProofResult run(int kills, Guarantee guarantee) throws Exception {
         long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
-        KillSettings settings = new KillSettings(kills, seed, guarantee, EngineProofSettings.DEFAULT_TIMEOUT);
+        KillSettings settings = new KillSettings(kills, seed, guarantee);
         ProofResult verdict = RouterProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());
         return verdict;
