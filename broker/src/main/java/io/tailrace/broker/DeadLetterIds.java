@@ -1,12 +1,9 @@
 package io.tailrace.broker;
 
+import io.tailrace.contract.Sha256;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Bytes;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -33,7 +30,7 @@ public final class DeadLetterIds {
     public static String of(String channel, String rowId, Headers headers) {
         String identity = (channel.equals(Topics.COMMANDS) ? COMMAND_IDENTITY : EVENT_IDENTITY)
                 .stream().map(name -> headers.text(name).orElse("")).collect(Collectors.joining("\n"));
-        return rowId + "~" + sha256(identity).substring(0, DIGITS);
+        return rowId + "~" + Sha256.hex(identity).substring(0, DIGITS);
     }
 
     /** Returns the headers that a tombstone needs to identify this dead letter. */
@@ -46,15 +43,5 @@ public final class DeadLetterIds {
     /** Extracts the row id from a record key, which is either a row id or a dead letter id. */
     public static String rowId(String key) {
         return ID_PATTERN.matcher(key).matches() ? key.substring(0, key.length() - DIGITS - 1) : key;
-    }
-
-    public static String sha256(String text) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256")
-                            .digest(Bytes.utf8(text).array()));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available in this JVM", e);
-        }
     }
 }

@@ -1,9 +1,6 @@
 package io.tailrace.schema;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import io.tailrace.contract.Sha256;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -117,16 +114,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     /** Computed before names are filled in, so it is the same in every database. */
     String checksum() {
         String released = RELEASED_CHECKSUMS.get(name());
-        return released == null ? sha256(text()) : released;
-    }
-
-    static String sha256(String text) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available in this Java runtime", e);
-        }
+        return released == null ? Sha256.hex(text()) : released;
     }
 
     String name() {

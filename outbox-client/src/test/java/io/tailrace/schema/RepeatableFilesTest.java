@@ -3,6 +3,7 @@ package io.tailrace.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.contract.Sha256;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -24,7 +25,7 @@ class RepeatableFilesTest {
                 .collect(Collectors.joining());
         assertThat(REVISIONS)
                 .as("a repeatable file changed: add its digest here and raise Migration.REVISION")
-                .endsWith(Migration.sha256(checksums).substring(0, 12))
+                .endsWith(Sha256.hex(checksums).substring(0, 12))
                 .hasSize(Migration.REVISION);
     }
 

@@ -2,6 +2,7 @@ package io.tailrace.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.Sha256;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -106,7 +107,7 @@ class UpgradeTest {
                 SchemaJdbc.run(
                         connection,
                         "INSERT INTO tailrace.schema_version VALUES (%s, '%s', now(), '%s')"
-                                .formatted(migration.version(), migration.description(), Migration.sha256(text)));
+                                .formatted(migration.version(), migration.description(), Sha256.hex(text)));
             }
         }
     }

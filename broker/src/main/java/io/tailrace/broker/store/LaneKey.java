@@ -1,11 +1,8 @@
 package io.tailrace.broker.store;
 
+import io.tailrace.contract.Sha256;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,12 +45,7 @@ public record LaneKey(String channel, String source, LaneType type, String key) 
         if (key.length() <= MAX_LENGTH) {
             return key;
         }
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(key.getBytes(StandardCharsets.UTF_8));
-            return DIGEST_PREFIX + HexFormat.of().formatHex(digest);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available in this JVM", e);
-        }
+        return DIGEST_PREFIX + Sha256.hex(key);
     }
 
     /** Returns the lane in which rows without a key wait for a destination. */

@@ -1,11 +1,9 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Sha256;
 import io.tailrace.postgres.Sql;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -154,13 +152,8 @@ public final class SlotLease implements AutoCloseable {
 
     /** The advisory lock key, which all engines of a slot share. Advisory locks, like slots, belong to one database. */
     static long lockKey(String slot) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256")
-                    .digest(("tailrace engine lease " + slot).getBytes(StandardCharsets.UTF_8));
-            return ByteBuffer.wrap(hash).getLong();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available", e);
-        }
+        byte[] hash = Sha256.bytes("tailrace engine lease " + slot);
+        return ByteBuffer.wrap(hash).getLong();
     }
 
     private void ping() {
