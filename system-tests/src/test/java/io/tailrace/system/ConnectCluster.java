@@ -11,8 +11,6 @@ import io.tailrace.testkit.Stack;
 import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -55,7 +53,7 @@ final class ConnectCluster implements AutoCloseable {
     private final Map<String, JavaProcess> workers = new LinkedHashMap<>();
 
     private final List<JavaProcess> started = new ArrayList<>();
-    private final int metricsPort = freePort();
+    private final int metricsPort = FreePorts.next();
 
     ConnectCluster(Stack stack, Path directory) throws IOException {
         this.stack = stack;
@@ -75,7 +73,7 @@ final class ConnectCluster implements AutoCloseable {
 
     /** Starts a worker on a new port, without waiting for it. */
     void addWorker() throws IOException {
-        String id = "127.0.0.1:" + freePort();
+        String id = "127.0.0.1:" + FreePorts.next();
         Properties settings = new Properties();
         RepositoryFiles.properties("connect-config/worker.properties")
                 .forEach((key, value) -> settings.put(key, value.replace("shop.", stack.namespace() + ".")));
@@ -114,12 +112,6 @@ final class ConnectCluster implements AutoCloseable {
                 null);
         started.add(worker);
         workers.put(id, worker);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     String metrics() throws IOException, InterruptedException {

@@ -54,7 +54,7 @@ final class DrillInstallation {
     /** @param opened receives everything that the caller must close, last first, also if the start fails */
     DrillInstallation(Path directory, Deque<AutoCloseable> opened) throws IOException, SQLException {
         this.opened = opened;
-        httpPort = PrometheusServer.freePort();
+        httpPort = FreePorts.next();
         configFile = directory.resolve("tailrace.yml");
         brokerData = directory.resolve("kafka");
         prometheus = register(new PrometheusServer(directory.resolve("prometheus"), httpPort));

@@ -8,8 +8,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -38,7 +36,7 @@ final class PrometheusServer implements AutoCloseable {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    private final int port = freePort();
+    private final int port = FreePorts.next();
     private final Process process;
 
     PrometheusServer(Path directory, int targetPort) throws IOException {
@@ -70,12 +68,6 @@ final class PrometheusServer implements AutoCloseable {
             System.out.println("Skipped a test of the alerts, because " + program + " is not installed.");
         }
         assumeTrue(found, program + " is not installed");
-    }
-
-    static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     static HttpResponse<String> get(String url) throws IOException, InterruptedException {

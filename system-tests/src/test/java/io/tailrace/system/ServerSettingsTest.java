@@ -19,7 +19,6 @@ import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,7 +83,7 @@ class ServerSettingsTest {
     @Tag("ci")
     void everythingExceptEngineWorksThroughPooler(Stack stack, @TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
-        int port = freePort();
+        int port = FreePorts.next();
         Process pooler = startPgBouncer(stack, directory, port);
         try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             stack.execute("ALTER ROLE " + stack.namespace() + " RESET idle_session_timeout");
@@ -196,12 +195,6 @@ class ServerSettingsTest {
 
     private static TestPipeline withPort(TestPipeline pipeline, int port) {
         return pipeline.configure(settings -> settings.with("source.port", Integer.toString(port)));
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 
     private static Process startPgBouncer(Stack stack, Path directory, int port) throws IOException {

@@ -4,8 +4,6 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +12,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Finds and starts the external programs of a server setup, and kills them on close. Each writes {@code <name>.log} in
@@ -118,20 +115,6 @@ final class ExternalPrograms implements AutoCloseable {
 
     static String jdkTool(String name) {
         return Path.of(System.getProperty("java.home"), "bin", name).toString();
-    }
-
-    /** A port below those of outgoing connections and of the embedded servers, which could take it before it is bound. */
-    static int freePort() throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            try (ServerSocket socket = new ServerSocket(
-                    ThreadLocalRandom.current().nextInt(10_000, 15_000), 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException e) {
-                if (attempt == 100) {
-                    throw e;
-                }
-            }
-        }
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.tailrace.system.setups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.system.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -67,8 +68,8 @@ final class SetupBroker {
 
     private final ServerSetup setup;
     private final ExternalPrograms programs;
-    private final int port = ExternalPrograms.freePort();
-    private final int adminPort = ExternalPrograms.freePort();
+    private final int port = FreePorts.next();
+    private final int adminPort = FreePorts.next();
 
     SetupBroker(ServerSetup setup, ExternalPrograms programs) throws IOException {
         this.setup = setup;
@@ -78,7 +79,7 @@ final class SetupBroker {
     /** Starts the broker and applies the documented ACLs. */
     void start(List<String> jars, Path data) throws Exception {
         String settings =
-                SETTINGS.formatted(port, adminPort, ExternalPrograms.freePort(), protocol(), data, LOGIN_MODULE);
+                SETTINGS.formatted(port, adminPort, FreePorts.next(), protocol(), data, LOGIN_MODULE);
         if (setup.has(SetupTrait.TLS)) {
             Path keys = programs.write(
                     "server.pem",

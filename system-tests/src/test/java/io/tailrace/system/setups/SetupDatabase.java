@@ -1,6 +1,7 @@
 package io.tailrace.system.setups;
 
 import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.system.FreePorts;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -70,7 +71,7 @@ final class SetupDatabase implements AutoCloseable {
     private final ServerSetup setup;
     private final ExternalPrograms programs;
     private final EmbeddedPostgres server;
-    private final int poolerPort = ExternalPrograms.freePort();
+    private final int poolerPort = FreePorts.next();
 
     SetupDatabase(ServerSetup setup, ExternalPrograms programs, List<String> jars) throws IOException {
         this.setup = setup;
