@@ -61,6 +61,8 @@
     <test.heap>768m</test.heap>
     <!-- Parallel test JVMs per module. More can help, because tests mostly wait for leases and server restarts. -->
     <test.forks>1</test.forks>
+    <!-- Further JVM options for tests; .ci/run sets those that depend on the machine. -->
+    <test.options/>
     <!-- Excluded test tags; see the profiles ci and long. -->
     <test.excluded>ci,long</test.excluded>
     <!-- The server setups to test; see the profile houses. -->
@@ -649,8 +651,9 @@
             <!-- File system order varies, and could run a slow class last while the other forks are idle. -->
             <runOrder>alphabetical</runOrder>
             <!-- Test JVMs are too short-lived to benefit from the C2 compiler, and spend much time loading classes.
-                 The processes of the proofs and the demo still verify bytecode. -->
-            <argLine>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
+                 The processes of the proofs and the demo still verify bytecode.
+                 Without C2, the default code cache has only 48 MiB. ChildJvm passes the -XX options on. -->
+            <argLine>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${test.options}</argLine>
             <includes>
               <include>**/*Test.java</include>
             </includes>

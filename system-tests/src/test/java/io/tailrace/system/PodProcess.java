@@ -2,6 +2,7 @@ package io.tailrace.system;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.testkit.ChildJvm;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -30,14 +31,7 @@ final class PodProcess {
 
     private static final Pattern ABSOLUTE_PATH = Pattern.compile("(?<=^|file:|\")/");
 
-    private static final List<String> JVM_OPTIONS = List.of(
-            "-Xmx384m",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-XX:MetaspaceSize=128m",
-            "-XX:+UnlockDiagnosticVMOptions",
-            "-XX:-BytecodeVerificationRemote",
-            "-Dlogback.configurationFile=logback.xml");
+    private static final List<String> JVM_OPTIONS = List.of("-Xmx384m", "-Dlogback.configurationFile=logback.xml");
 
     private final KubernetesWorkload workload;
     private final String name;
@@ -59,6 +53,7 @@ final class PodProcess {
             mount(mount, node, files);
         }
         List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+        command.addAll(ChildJvm.QUICK_START);
         command.addAll(JVM_OPTIONS);
         command.add("-Djava.io.tmpdir=" + belowRoot("/tmp"));
         command.add(ChildPart.MAIN_CLASS);

@@ -209,10 +209,8 @@ class UnusualRowsTest {
 
     @Test
     void cliWorksWithUnusualTableNames() {
-        for (String[] verb : new String[][] {{"db", "check"}, {"status"}, {"commands", "count"}}) {
-            try (ChildJvm cli = pipeline.cli(verb)) {
-                assertThat(cli.awaitExit(TIMEOUT)).as("%s", cli.output()).isZero();
-            }
+        for (String verb : List.of("db check", "status", "commands count")) {
+            pipeline.run(verb);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.tailrace.testkit;
 
 import io.tailrace.embedded.harness.JavaProcess;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -10,13 +11,10 @@ import java.util.Map;
 /** A child JVM on the test's class path. Its output includes standard error, and a failed wait fails the test. Thread-safe. */
 public final class ChildJvm extends JavaProcess {
 
-    /** The options that the root pom gives to test JVMs. */
-    private static final List<String> QUICK_START = List.of(
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-XX:MetaspaceSize=128m",
-            "-XX:+UnlockDiagnosticVMOptions",
-            "-XX:-BytecodeVerificationRemote");
+    /** The options that the root pom gives to this JVM for a quick start. */
+    public static final List<String> QUICK_START = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+            .filter(option -> option.startsWith("-XX:"))
+            .toList();
 
     private ChildJvm(String mainClass, String classPath, List<String> command) {
         super(mainClass, classPath, command, null);

@@ -20,7 +20,8 @@ final class SharedServers {
     synchronized EmbeddedPostgres postgres() {
         EmbeddedPostgres server = postgres;
         if (server == null) {
-            server = EmbeddedPostgres.builder().start();
+            // Tests crash the server, never the operating system, so written data survives without fsync.
+            server = EmbeddedPostgres.builder().setting("fsync", "off").start();
             postgres = server;
         }
         return server;
