@@ -65,6 +65,8 @@
     <test.options/>
     <!-- Excluded test tags; see the profiles ci and long. -->
     <test.excluded>ci,long</test.excluded>
+    <!-- Whether loops in tests have their full size; see TestSize. -->
+    <test.long>false</test.long>
     <!-- The server setups to test; see the profile houses. -->
     <houses>strict</houses>
 
@@ -658,6 +660,9 @@
               <include>**/*Test.java</include>
             </includes>
             <excludedGroups>${test.excluded}</excludedGroups>
+            <systemPropertyVariables>
+              <tailrace.test.long>${test.long}</tailrace.test.long>
+            </systemPropertyVariables>
             <trimStackTrace>true</trimStackTrace>
             <properties>
               <!-- jqwik reports seeds only on failure, and stores failed samples under target/. -->
@@ -881,10 +886,11 @@
       </modules>
     </profile>
 
-    <!-- -Plong: also runs the tests that are too slow for every change -->
+    <!-- -Plong: also runs the tests that are too slow for every change, and runs loops in their full size -->
     <profile>
       <id>long</id>
       <properties>
+        <test.long>true</test.long>
         <test.excluded>none</test.excluded>
       </properties>
     </profile>

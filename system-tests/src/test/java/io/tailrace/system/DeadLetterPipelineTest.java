@@ -12,6 +12,7 @@ import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSize;
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
 import java.sql.Connection;
@@ -48,7 +49,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class DeadLetterPipelineTest {
 
-    private static final int BULK_ROWS = 2_500;
+    private static final int BULK_ROWS = TestSize.of(1_100, 2_500);
     private static final int KEYS = 25;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

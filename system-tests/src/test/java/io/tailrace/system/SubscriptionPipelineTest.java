@@ -17,6 +17,7 @@ import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSize;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -307,7 +308,7 @@ class SubscriptionPipelineTest {
         Path handlers = BillingHandler.writeServiceFile(directory);
         executor.close();
         try {
-            for (int kill = 1; kill <= 2; kill++) {
+            for (int kill = 1; kill <= TestSize.of(1, 2); kill++) {
                 ChildPart child = pipeline.startChild(PipelineStage.EXECUTOR, handlers);
                 int some = kill * ids.size() / 4;
                 awaitUntil(some + " are handled", () -> countCompleted(ids) >= some);
@@ -317,7 +318,6 @@ class SubscriptionPipelineTest {
             executor = startExecutor(METERS);
         }
         awaitUntil("all events are handled", () -> countCompleted(ids) == ids.size());
-
         List<Integer> inOrder = IntStream.rangeClosed(1, rowsPerKey).boxed().toList();
         for (int key = 0; key < keys; key++) {
             assertThat(app.effectsOf("killed-" + key)).as("key %d", key).isEqualTo(inOrder);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSize;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 @RealParts
 class SimulationTest {
 
-    private static final int SCENARIO_COUNT = Integer.getInteger("simulation.histories", 1_000);
+    private static final int SCENARIO_COUNT = Integer.getInteger("simulation.histories", TestSize.of(500, 1_000));
 
     private static final Duration RUN_DURATION = Duration.parse(System.getProperty("simulation.time", "PT1M"));
 
