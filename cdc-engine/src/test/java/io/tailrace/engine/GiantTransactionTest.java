@@ -27,7 +27,7 @@ class GiantTransactionTest {
     private static final int KEYS = 50;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void capturesMultiBatchTransactionOnceDespiteKill(Stack stack) throws Exception {
         assertCapturedOnce(stack, 30_000, 500, "128m", Duration.ofSeconds(120));
     }

@@ -36,7 +36,7 @@ class RecoveryKillTest {
     private boolean ended;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void killedRecoveryNeitherLosesNorDuplicatesRows(Stack stack) throws Exception {
         assertRecoversAfterKills(stack, 20_000, 7_000, "64m");
     }

@@ -84,6 +84,7 @@ class StopTest {
     }
 
     @Test
+    @Tag("long")
     void stopsWhileBrokerIsDown(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         EngineFixture inBatch = new EngineFixture(stack).started();

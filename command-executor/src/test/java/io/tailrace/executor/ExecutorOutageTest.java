@@ -204,6 +204,7 @@ class ExecutorOutageTest {
     }
 
     @Test
+    @Tag("long")
     void databaseRestartKeepsEffectsExactlyOnceAndInOrder(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CountDownLatch half = new CountDownLatch(60);

@@ -57,6 +57,7 @@ class KilledExecutorTest {
     }
 
     @Test
+    @Tag("long")
     void executorResumedAfterAllTimeoutsCommitsNothing(Stack stack) throws Exception {
         try (ExecutorFixture shop =
                 ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMillis(500)))) {

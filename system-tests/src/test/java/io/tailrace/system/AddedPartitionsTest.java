@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests adding partitions to all of Tailrace's own topics while the pipeline runs. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class AddedPartitionsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(120);

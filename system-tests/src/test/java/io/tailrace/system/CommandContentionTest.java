@@ -234,6 +234,7 @@ class CommandContentionTest {
 
     /** The old executors have no handler for the new command name, but still receive its rows. */
     @Test
+    @Tag("long")
     void partialRolloutKeepsOrderAndUsesNoAttempts() throws SQLException {
         app.inTransaction(connection -> {
             for (int n = 1; n <= 60; n++) {

@@ -80,6 +80,7 @@ class LiveRouterChangesTest {
     }
 
     @Test
+    @Tag("long")
     void keyStopsAtDeadLetterUntilSkippedOrReplayed() throws Exception {
         UUID skipped = createStoppedKey("a");
         UUID replayed = createStoppedKey("b");

@@ -53,7 +53,7 @@ class LostKafkaTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void recoveredCommandsRunOnceAndInOrder() throws Exception {
         UUID done = app.insertCommand("done", "{\"n\":1}");
         UUID retrying = app.insertCommand("hot", "{\"n\":1,\"unless\":\"mended\"}");

@@ -130,7 +130,7 @@ class TopicChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void expiredOffsetsAreRestored() throws Exception {
         stopExecutors();
         pipeline.stop(PipelineStage.ROUTER);

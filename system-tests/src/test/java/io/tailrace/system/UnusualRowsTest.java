@@ -144,6 +144,7 @@ class UnusualRowsTest {
     }
 
     @Test
+    @Tag("long")
     void oversizedRowsCanBeReplayedAfterLimitIsRaised() throws Exception {
         String large = "{ \"pad\" : \"" + "x".repeat(200_000) + "\"}";
         awaitDelivery(pipeline.destination("big"), insertEvent("big.small", "k", "{}"));
