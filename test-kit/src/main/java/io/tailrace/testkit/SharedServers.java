@@ -20,8 +20,7 @@ final class SharedServers {
     synchronized EmbeddedPostgres postgres() {
         EmbeddedPostgres server = postgres;
         if (server == null) {
-            // Tests crash the server, never the operating system, so written data survives without fsync.
-            server = EmbeddedPostgres.builder().setting("fsync", "off").start();
+            server = EmbeddedPostgres.builder().start();
             postgres = server;
         }
         return server;
