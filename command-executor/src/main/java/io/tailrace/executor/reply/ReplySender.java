@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -92,25 +93,18 @@ public final class ReplySender implements AutoCloseable {
     }
 
     /**
-     * Sends a reply that cannot become stale. If sending fails, the task is resubmitted and its claim rebuilds the
-     * reply.
-     */
-    public void send(RowTask task, ExecutorReply reply) {
-        produce(task, reply, task::settle);
-    }
-
-    /**
-     * Like {@link #send(RowTask, ExecutorReply)}, for a reply that can become stale. The acknowledgement of a
-     * dead letter is recorded on its row.
+     * If sending fails, the task is resubmitted and its claim rebuilds the reply. The acknowledgement of a dead letter
+     * is recorded on its row, if that exists.
      *
-     * @param asOfNanos a {@link System#nanoTime} taken before the row's transaction ended
+     * @param asOfNanos a {@link System#nanoTime} taken before the row's transaction ended; empty if the reply cannot
+     *     become stale
      */
-    public void send(RowTask task, ExecutorReply reply, long asOfNanos) {
-        if (System.nanoTime() - asOfNanos > maxAgeNanos || task.isRevoked()) {
+    public void send(RowTask task, ExecutorReply reply, OptionalLong asOfNanos) {
+        if (asOfNanos.isPresent() && (System.nanoTime() - asOfNanos.getAsLong() > maxAgeNanos || task.isRevoked())) {
             LOG.debug("An outcome is too old to send to the router; its row is checked again: {}", task.record());
             metrics.recordOutdatedReply();
             task.resubmit();
-        } else if (reply.kind() == RecordKind.DEAD) {
+        } else if (asOfNanos.isPresent() && reply.kind() == RecordKind.DEAD) {
             int revision = reply.headers().intValue(HeaderName.TURN).orElseThrow();
             produce(task, reply, () -> {
                 if (unrecorded.size() < MAX_UNRECORDED) {
@@ -119,7 +113,7 @@ public final class ReplySender implements AutoCloseable {
                 task.settle();
             });
         } else {
-            send(task, reply);
+            produce(task, reply, task::settle);
         }
     }
 

@@ -4,8 +4,9 @@ import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.KeyQueue;
 import io.tailrace.executor.consumer.RowTask;
-import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.reply.ExecutorReply;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,18 +35,25 @@ final class KeyBatch {
     static final Duration MAX_BUSY_BACKOFF = Duration.ofMillis(250);
 
     private final KeyQueue queue;
-    private final ExecutorMetrics metrics;
+    private final WorkerContext context;
     private final List<RowTask> rows = new ArrayList<>();
-    private final Map<RowTask, Runnable> unreported = new LinkedHashMap<>();
+    private final Map<RowTask, Report> unreported = new LinkedHashMap<>();
     private final long startNanos = System.nanoTime();
     private int current;
     private int firstUnreported;
     private Duration delay = Duration.ZERO;
     private @Nullable RowTask unflushed;
 
-    KeyBatch(KeyQueue queue, ExecutorMetrics metrics) {
+    /**
+     * @param reply null if the router awaits none
+     * @param asOfNanos taken before the transaction ended; empty if the reply cannot become stale
+     * @param isBlocked whether the row was stamped as blocked just now
+     */
+    record Report(@Nullable ExecutorReply reply, OptionalLong asOfNanos, boolean isBlocked) {}
+
+    KeyBatch(KeyQueue queue, WorkerContext context) {
         this.queue = queue;
-        this.metrics = metrics;
+        this.context = context;
         rows.add(queue.head());
         if (!queue.head().isSuspect()) {
             // A row that was claimed before starts a batch of its own.
@@ -72,8 +81,8 @@ final class KeyBatch {
         return current + 1 < rows.size() && System.nanoTime() - startNanos < MAX_NANOS && queue.canContinue();
     }
 
-    /** Records a row whose transaction has ended. Its report sends the reply, or advances the offset. */
-    void finish(RowTask task, Runnable report) {
+    /** Records a row whose transaction has ended. */
+    void finish(RowTask task, Report report) {
         unreported.put(task, report);
     }
 
@@ -97,7 +106,7 @@ final class KeyBatch {
     }
 
     void backOff(BackoffReason reason, long millis) {
-        metrics.recordBackoff(reason);
+        context.metrics().recordBackoff(reason);
         delay = Duration.ofMillis(millis);
     }
 
@@ -133,9 +142,18 @@ final class KeyBatch {
         current = firstUnreported;
     }
 
-    /** Call this once the commits are durable. */
+    /** Sends each finished row's reply, or advances its offset. Call this once the commits are durable. */
     void report() {
-        unreported.values().forEach(Runnable::run);
+        unreported.forEach((task, report) -> {
+            if (report.isBlocked) {
+                context.log().count(task.record().name(), Outcome.BEHIND);
+            }
+            if (report.reply == null) {
+                task.settle();
+            } else {
+                context.replies().send(task, report.reply, report.asOfNanos);
+            }
+        });
         unreported.keySet().forEach(RowTask::finish);
         unreported.clear();
         firstUnreported = current;

@@ -16,6 +16,7 @@ import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.reply.ExecutorReply;
+import io.tailrace.executor.run.KeyBatch.Report;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -230,23 +232,18 @@ final class RowStamper {
     private void commit(
             Connection connection, KeyBatch batch, @Nullable ExecutorReply reply, Map<RowTask, ExecutorReply> blocked)
             throws SQLException {
-        RowTask head = batch.current();
-        long asOfNanos = System.nanoTime();
+        OptionalLong asOf = OptionalLong.of(System.nanoTime());
         connection.commit();
         if (reply != null) {
-            batch.finish(head, () -> context.replies().send(head, reply, asOfNanos));
+            batch.finish(batch.current(), new Report(reply, asOf, false));
         }
-        blocked.forEach((task, behind) -> batch.finish(task, () -> {
-            log.count(task.record().name(), Outcome.BEHIND);
-            context.replies().send(task, behind, asOfNanos);
-        }));
+        blocked.forEach((task, behind) -> batch.finish(task, new Report(behind, asOf, true)));
     }
 
     private void rollback(Connection connection, KeyBatch batch, ExecutorReply reply) throws SQLException {
-        RowTask head = batch.current();
-        long asOfNanos = System.nanoTime();
+        Report report = new Report(reply, OptionalLong.of(System.nanoTime()), false);
         connection.rollback();
-        batch.finish(head, () -> context.replies().send(head, reply, asOfNanos));
+        batch.finish(batch.current(), report);
     }
 
     /** When a lane overflows, the router must know whether a blocked row's dead letter would stop the key. */
@@ -262,9 +259,7 @@ final class RowStamper {
 
     /** Finishes the current row with a reply that never becomes outdated, or without a reply. */
     private void reply(KeyBatch batch, @Nullable ExecutorReply reply) {
-        RowTask head = batch.current();
-        batch.finish(
-                head, reply == null ? head::settle : () -> context.replies().send(head, reply));
+        batch.finish(batch.current(), new Report(reply, OptionalLong.empty(), false));
     }
 
     /** The claim holds the row lock, so this means a bug or a write that bypassed the SQL functions. */

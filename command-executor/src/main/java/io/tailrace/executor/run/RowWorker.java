@@ -55,7 +55,7 @@ public final class RowWorker {
         if (shared.run(queue)) {
             return Duration.ZERO;
         }
-        KeyBatch batch = new KeyBatch(queue, context.metrics());
+        KeyBatch batch = new KeyBatch(queue, context);
         if (ClaimState.of(batch.current()).external == null) {
             withConnection(batch, this::processAll);
             // After a backoff the commit of a lease is in doubt, so its handler must not run.
