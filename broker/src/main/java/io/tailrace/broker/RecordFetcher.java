@@ -51,7 +51,7 @@ public final class RecordFetcher implements AutoCloseable {
      */
     public List<ConsumerRecord<byte[], byte[]>> fetch(int partition, SortedSet<Long> offsets) {
         if (scanner == null) {
-            scanner = new TopicScanner(kafka, Map.of());
+            scanner = TopicScanner.forLookups(kafka);
         }
         TopicScanner scan = scanner;
         TopicPartition topicPartition = new TopicPartition(topic, partition);

@@ -29,6 +29,9 @@ final class TopicScanner implements AutoCloseable {
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
+    /** G1 treats a buffer of 512 KiB as humongous, and then marks the whole heap if that is well filled. */
+    private static final int LOOKUP_FETCH_BYTES = 256 << 10;
+
     private final KafkaConsumer<byte[], byte[]> consumer;
 
     /** Creates a {@code read_committed} consumer, unless the overrides set another isolation level. */
@@ -39,6 +42,11 @@ final class TopicScanner implements AutoCloseable {
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         settings.putAll(overrides);
         this.consumer = KafkaClients.consumer(settings);
+    }
+
+    /** Creates a scanner that reads little beyond the records it is asked for. */
+    static TopicScanner forLookups(KafkaConfig kafka) {
+        return new TopicScanner(kafka, Map.of(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, LOOKUP_FETCH_BYTES));
     }
 
     static TopicScanner uncommitted(KafkaConfig kafka) {

@@ -37,7 +37,7 @@ public final class TopicSearch implements AutoCloseable {
         this.config = config;
         this.admin = admin;
         this.timeout = timeout;
-        this.scanner = new TopicScanner(config.kafka(), Map.of());
+        this.scanner = TopicScanner.forLookups(config.kafka());
     }
 
     /**

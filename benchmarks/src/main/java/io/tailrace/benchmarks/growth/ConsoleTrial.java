@@ -35,8 +35,8 @@ final class ConsoleTrial {
     private static final Duration WARM_UP = Duration.ofSeconds(30);
     private static final Duration WINDOW = Duration.ofSeconds(10);
 
-    /** Longer than a snapshot of Kafka stays current. */
-    private static final Duration OPEN_WINDOW = Duration.ofSeconds(40);
+    /** Longer than any result from Kafka is reused. */
+    private static final Duration OPEN_WINDOW = Duration.ofSeconds(100);
 
     private final GrowthTrial trial;
     private final int divisor;
@@ -208,7 +208,8 @@ final class ConsoleTrial {
         ConsoleCpu before = cpuPerSecond(console, List.of(), WINDOW);
         ConsoleCpu open = cpuPerSecond(console, tabs, OPEN_WINDOW);
         ConsoleCpu after = cpuPerSecond(console, List.of(), WINDOW);
-        ConsoleCpu added = open.minus(before.plus(after).per(2));
+        // The quieter window, because a garbage collection that the tabs cause may end after they have closed.
+        ConsoleCpu added = open.minus(before.total() < after.total() ? before : after);
         print("\t%s", ConsoleCpu.heading("CPU ms per second, parts stopped"));
         print("%s", before.line("no tab, before"));
         print("%s", open.line("10 tabs"));
