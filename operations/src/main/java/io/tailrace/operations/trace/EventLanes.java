@@ -4,6 +4,7 @@ import io.tailrace.broker.TopicFollower;
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
@@ -115,35 +116,19 @@ final class EventLanes {
         }
     }
 
-    /** Reads the layout that the router's {@code LaneCodec} writes. */
     private Head decode(ConsumerRecord<byte[], byte[]> record) {
-        ByteReader in = new ByteReader(Bytes.of(record.value()));
-        boolean isStopped = StoredRowPrefix.read(in).state() == RowState.STOPPED;
-        in.readVarint(); // revision
-        long notBefore = in.readVarlong();
-        int attempts = in.readVarint();
-        int waits = in.readVarint();
-        if (in.readByte() != 0) {
-            in.readString(); // reason for a rejection
-        }
-        in.readString(); // topic
-        in.readVarint(); // partition
-        in.readVarlong(); // offset
-        in.readNullableBytes(); // key
-        Bytes payload = in.readNullableBytes();
-        Headers.Builder builder = Headers.builder();
-        for (int left = in.readVarint(); left > 0; left--) {
-            builder.add(in.readString(), in.readNullableBytes());
-        }
-        Headers headers = builder.build();
+        StoredRow row = StoredRow.of(Bytes.of(record.value()));
+        boolean isStopped = row.prefix().state() == RowState.STOPPED;
+        int attempts = row.attempts();
+        Headers headers = row.record().headers();
         String name = headers.text(HeaderName.CE_TYPE).orElse("");
         State state =
-                isStopped ? State.STOPPED : waits > 0 ? State.UNDELIVERABLE : attempts > 0 ? State.RETRYING : State.DUE;
-        Optional<Instant> until = Optional.of(notBefore)
+                isStopped ? State.STOPPED : row.waits() > 0 ? State.UNDELIVERABLE : attempts > 0 ? State.RETRYING : State.DUE;
+        Optional<Instant> until = Optional.of(row.notBefore())
                 .filter(at -> at > 0 && at < Long.MAX_VALUE)
                 .map(Instant::ofEpochMilli);
         String error = headers.text(HeaderName.ERROR_MESSAGE)
-                .map(text -> RowFacts.mask(new StoredEvent(headers, payload), secrets.ofEvent(name), text))
+                .map(text -> RowFacts.mask(new StoredEvent(headers, row.record().value()), secrets.ofEvent(name), text))
                 .orElse("");
         long since = headers.longValue(HeaderName.FIRST_FAILED_AT)
                 .orElse(CommitTime.of(headers).orElse(record.timestamp()));

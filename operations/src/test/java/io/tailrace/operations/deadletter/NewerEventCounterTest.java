@@ -17,7 +17,7 @@ import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.operations.deadletter.Replay.NewerCount;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.LaneCodec;
 import io.tailrace.router.lane.LaneRow;
 import io.tailrace.router.lane.RowStatus;

@@ -30,7 +30,7 @@ import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.trace.RowProgress.State;
 import io.tailrace.router.OutboxRouter;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.LaneCodec;
 import io.tailrace.router.lane.LaneRow;
 import io.tailrace.router.lane.RowStatus;

@@ -11,7 +11,7 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.MalformedRecord;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;

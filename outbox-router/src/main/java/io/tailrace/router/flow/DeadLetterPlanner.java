@@ -10,7 +10,7 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.MalformedRecord;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.output.DeadLetterCause;
 import io.tailrace.router.output.DeadLetterFactory;
 import io.tailrace.router.output.RecordRedactor;

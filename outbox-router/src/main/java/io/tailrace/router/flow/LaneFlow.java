@@ -8,7 +8,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;
 import io.tailrace.router.lane.LaneRow;

@@ -2,7 +2,7 @@ package io.tailrace.router.flow;
 
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.decode.MalformedRecord;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.ByteStore;
 import io.tailrace.router.lane.WorkBudget;

@@ -5,7 +5,7 @@ import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.LaneCodec;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +59,7 @@ final class DueCodec {
     static Bytes value(@Nullable RawRecord record) {
         ByteWriter out = new ByteWriter(record == null ? 1 : 32 + record.sizeInBytes()).writeByte(FORMAT_VERSION);
         if (record != null) {
-            LaneCodec.writeRecord(out, record);
+            record.writeTo(out);
         }
         return out.toBytes();
     }
@@ -72,7 +72,7 @@ final class DueCodec {
         }
         Position fields = Position.of(position);
         RawRecord record =
-                LaneCodec.readRecord(new ByteReader(value).readVersion(FORMAT_VERSION, "a scheduled command"));
+                RawRecord.read(new ByteReader(value).readVersion(FORMAT_VERSION, "a scheduled command"));
         return new DueEntry.Command(at, fields.seq(), fields.revision(), fields.rowId(), record);
     }
 }

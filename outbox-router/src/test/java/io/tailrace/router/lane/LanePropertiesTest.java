@@ -6,7 +6,7 @@ import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import java.util.ArrayList;
 import java.util.HashSet;

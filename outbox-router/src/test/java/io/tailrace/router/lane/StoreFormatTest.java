@@ -13,7 +13,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.state.HistorySection;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;

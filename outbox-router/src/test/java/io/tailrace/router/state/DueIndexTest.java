@@ -6,7 +6,7 @@ import io.tailrace.broker.store.LaneKey;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import io.tailrace.router.decode.RawRecord;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.MemoryStore;
 import io.tailrace.router.lane.WorkBudget;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.tailrace.router.decode;
+package io.tailrace.broker.store;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -21,6 +21,33 @@ public record RawRecord(
         @Nullable Bytes key,
         @Nullable Bytes value,
         Headers headers) {
+
+    /** Reads what {@link #writeTo} wrote. */
+    public static RawRecord read(ByteReader in) {
+        String topic = in.readString();
+        int partition = in.readVarint();
+        long offset = in.readVarlong();
+        Bytes key = in.readNullableBytes();
+        Bytes value = in.readNullableBytes();
+        Headers.Builder headers = Headers.builder();
+        for (int left = in.readVarint(); left > 0; left--) {
+            headers.add(in.readString(), in.readNullableBytes());
+        }
+        return new RawRecord(topic, partition, offset, key, value, headers.build());
+    }
+
+    /** Writes this record within a longer value of a state store. */
+    public void writeTo(ByteWriter out) {
+        out.writeString(topic)
+                .writeVarlong(partition)
+                .writeVarlong(offset)
+                .writeNullableBytes(key)
+                .writeNullableBytes(value)
+                .writeVarlong(headers.entries().size());
+        for (Headers.Entry entry : headers.entries()) {
+            out.writeString(entry.key()).writeNullableBytes(entry.value());
+        }
+    }
 
     public boolean is(RecordKind kind) {
         return text(HeaderName.KIND).equals(kind.text());
