@@ -109,7 +109,7 @@ class RouterDeadLetterIntegrationTest {
         private static boolean isCalledFromRetry() {
             return StackWalker.getInstance()
                     .walk(frames ->
-                            frames.anyMatch(frame -> frame.getClassName().endsWith(".EventFlow")
+                            frames.anyMatch(frame -> frame.getClassName().endsWith(".EventAttempts")
                                     && frame.getMethodName().equals("attemptStored")));
         }
 

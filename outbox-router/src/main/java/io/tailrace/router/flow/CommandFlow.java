@@ -1,5 +1,6 @@
 package io.tailrace.router.flow;
 
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
@@ -11,7 +12,6 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.MalformedRecord;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;
@@ -241,7 +241,7 @@ final class CommandFlow {
                     .and(deadLetters.planTombstone(control));
         }
         LaneChange change = prepareChange(control, LaneEvent.Kind.REPLAYED, place.get(), 0);
-        LaneRow stored = lanes.storedRow(control, place.get());
+        LaneRow stored = task.lanes.row(lanes.laneOf(control), place.get());
         boolean executorWasFaster = stored != null
                 && stored.state() != RowState.STOPPED
                 && stored.status().revision() == control.revision()

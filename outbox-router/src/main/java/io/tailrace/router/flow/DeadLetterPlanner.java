@@ -1,5 +1,6 @@
 package io.tailrace.router.flow;
 
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -10,7 +11,6 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.MalformedRecord;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.output.DeadLetterCause;
 import io.tailrace.router.output.DeadLetterFactory;
 import io.tailrace.router.output.RecordRedactor;

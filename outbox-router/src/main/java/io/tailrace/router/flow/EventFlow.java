@@ -1,77 +1,39 @@
 package io.tailrace.router.flow;
 
 import io.tailrace.broker.store.LaneKey;
-import io.tailrace.contract.SafeText;
-import io.tailrace.contract.header.CommitTime;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.Reason;
-import io.tailrace.contract.record.RecordKind;
-import io.tailrace.contract.retry.ErrorDetails;
-import io.tailrace.router.decode.DecodedRecord;
-import io.tailrace.router.decode.MalformedRecord;
 import io.tailrace.broker.store.RawRecord;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.LaneEvent;
 import io.tailrace.router.lane.LaneRow;
-import io.tailrace.router.lane.WorkBudget;
-import io.tailrace.router.output.DeadLetterCause;
-import io.tailrace.router.output.OutgoingRecord;
-import io.tailrace.router.output.RouterRecords;
-import io.tailrace.router.routing.RoutingDecider;
-import io.tailrace.router.routing.RoutingDecision;
 import io.tailrace.router.state.LateReplayTracker;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.SplittableRandom;
-import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Plans what the router does with each event: publish it, queue it behind its key, retry it or give it up. An event is
- * attempted at once unless its key is blocked. A failure blocks the key; later events then wait on its lane, and the
- * router attempts them from there in order.
+ * Takes in new and replayed events, and operators' actions on them. An event is attempted at once, unless its key is
+ * blocked. It then waits on its key's lane, from which {@link EventAttempts} attempts events in order.
  */
-final class EventFlow extends LaneFlow {
-
-    private static final Logger LOG = LoggerFactory.getLogger(EventFlow.class);
+final class EventFlow {
 
     private static final RecordDecoder RAW_DECODER = RecordDecoder.ofRaw(RecordKind.EVENT);
     private static final RecordDecoder RETRY_DECODER =
             RecordDecoder.forRetryTopic(RecordKind.REPLAY, RecordKind.CONTROL);
-    private static final RecordDecoder STORED_DECODER =
-            RecordDecoder.forRetryTopic(RecordKind.EVENT, RecordKind.REPLAY);
 
-    /**
-     * A planned attempt.
-     *
-     * @param outcome its effect on the row's lane
-     * @param waitsOn the lane on which the row stays; null if the row is finished
-     */
-    private record Attempt(
-            Plan plan, LaneEvent outcome, @Nullable LaneKey waitsOn) {}
-
+    final EventAttempts attempts;
+    private final TaskView task;
     private final LateReplayTracker lateReplays;
-    private final RandomGenerator jitter;
 
     EventFlow(TaskView task) {
-        super(Topics.EVENTS, task);
+        this.task = task;
         this.lateReplays = new LateReplayTracker(task.history);
-        // Seeded by the clock, so that a run on a simulated clock can be repeated.
-        this.jitter = new SplittableRandom(task.now());
+        this.attempts = new EventAttempts(task, lateReplays);
     }
 
     Plan onRawRecord(RawRecord record) {
         return RAW_DECODER
                 .decode(record)
-                .match(event -> attemptOrEnqueue(event, LaneEvent.Kind.ARRIVED), this::onMalformed);
+                .match(event -> attemptOrEnqueue(event, LaneEvent.Kind.ARRIVED), attempts::onMalformed);
     }
 
     /** Plans a record of the retry topic: a replay or an operator's action. The router's own notices are ignored. */
@@ -81,13 +43,15 @@ final class EventFlow extends LaneFlow {
         }
         return RETRY_DECODER
                 .decode(record)
-                .match(row -> row.kind() == RecordKind.CONTROL ? onControl(row) : replay(row), this::onMalformed);
+                .match(row -> row.kind() == RecordKind.CONTROL ? onControl(row) : replay(row), attempts::onMalformed);
     }
 
     private Plan onControl(DecodedRecord control) {
-        Plan plan = unblock(control, () -> {});
+        Plan plan = attempts.unblock(control, () -> {});
         boolean deletesDeadLetter = control.action().equals("discard") && control.orderingKey() != null;
-        return deletesDeadLetter ? plan.then(() -> lateReplays.recordDeadLetterRemoved(laneOf(control))) : plan;
+        return deletesDeadLetter
+                ? plan.then(() -> lateReplays.recordDeadLetterRemoved(attempts.laneOf(control)))
+                : plan;
     }
 
     /** Resets the attempt count. The record keeps its last error until the next attempt ends. */
@@ -97,209 +61,13 @@ final class EventFlow extends LaneFlow {
     }
 
     private Plan attemptOrEnqueue(DecodedRecord event, LaneEvent.Kind kind) {
-        LaneKey lane = laneOf(event);
+        LaneKey lane = attempts.laneOf(event);
         LaneRow row = LaneRow.fresh(event.seq(), event.record());
         if (!task.lanes.isBlocked(lane)) {
-            return enqueueIfUnfinished(row, attempt(lane, row, event));
+            return attempts.attemptNow(lane, row, event);
         }
-        return task.lanes.mustReject(lane, row, stopsKey(lane, row), task.now())
-                ? enqueueIfUnfinished(row, reject(lane, row, Reason.LANE_OVERFLOW, OVERFLOW, "lane"))
-                : planLaneUpdate(lane, row.event(kind));
-    }
-
-    /** Puts an unfinished row on its lane. Behind other rows it has no timer of its own. */
-    private Plan enqueueIfUnfinished(LaneRow row, Attempt attempt) {
-        LaneKey lane = attempt.waitsOn();
-        if (lane == null) {
-            return attempt.plan();
-        }
-        boolean queues = attempt.outcome().kind() != LaneEvent.Kind.STOPPED && task.lanes.isBlocked(lane);
-        LaneEvent event =
-                queues ? LaneEvent.of(LaneEvent.Kind.ARRIVED, row.place(), 0, row.record()) : attempt.outcome();
-        return attempt.plan().and(planLaneUpdate(lane, event));
-    }
-
-    /** Attempts a row of a lane synchronously. A row that moves to another lane continues in a later tick. */
-    @Override
-    public Optional<LaneEvent> dispatch(LaneKey lane, LaneRow row) {
-        Attempt attempt = task.planOrReject(
-                () -> attemptStored(lane, row), bug -> reject(lane, row, Reason.TIMER_ERROR, bug, "timer"));
-        attempt.plan().execute(task.output, WorkBudget.NONE);
-        return Optional.of(attempt.outcome());
-    }
-
-    private Attempt attemptStored(LaneKey lane, LaneRow row) {
-        Reason rejectReason = row.status().rejectReason();
-        if (rejectReason != null) {
-            return reject(lane, row, rejectReason, OVERFLOW, "lane");
-        }
-        Attempt attempt = STORED_DECODER
-                .decode(row.record())
-                .match(
-                        event -> attempt(lane, row, event),
-                        malformed -> deadLetter(lane, row, malformed.rowId(), DeadLetterCause.of(malformed, 1)));
-        // A row without a key moves between its own lane and that of a destination.
-        boolean moves = attempt.waitsOn() != null && !lane.equals(attempt.waitsOn());
-        return moves ? new Attempt(enqueueIfUnfinished(row, attempt), row.event(LaneEvent.Kind.DONE), null) : attempt;
-    }
-
-    private Attempt attempt(LaneKey lane, LaneRow row, DecodedRecord event) {
-        int attempts = row.status().attempts();
-        RoutingDecision decision = task.decider.decide(
-                markLate(lane, event), attempts, timesFoundDown(row), task.now(), jitter.nextDouble());
-        if (decision instanceof RoutingDecision.Publish publish) {
-            return publish(lane, row, event, publish);
-        }
-        if (decision instanceof RoutingDecision.Wait wait) {
-            return waitForDestination(row, event, wait);
-        }
-        if (decision instanceof RoutingDecision.Retry retry) {
-            return retry(row, event, retry);
-        }
-        RoutingDecision.DeadLetter dead = (RoutingDecision.DeadLetter) decision;
-        DeadLetterCause cause =
-                new DeadLetterCause(dead.reason(), dead.attempts(), dead.error(), RoutingDecider.STAGE, event.seq());
-        Attempt rejected = deadLetter(lane, row, event.rowId(), cause);
-        Plan counted = rejected.plan().then(() -> task.metrics.recordAttempts(dead.attempts()));
-        return new Attempt(counted, rejected.outcome(), rejected.waitsOn());
-    }
-
-    /** Marks a replayed event as late if newer events of its key were delivered before it. */
-    private DecodedRecord markLate(LaneKey lane, DecodedRecord event) {
-        if (event.orderingKey() == null || !event.record().has(HeaderName.REPLAY_ID)) {
-            return event;
-        }
-        Headers headers = event.record().headers();
-        boolean isLate = lateReplays.isLate(lane, event.seq());
-        return event.with(isLate ? headers.with(HeaderName.LATE, "true") : headers.without(HeaderName.LATE));
-    }
-
-    private Attempt publish(LaneKey lane, LaneRow row, DecodedRecord event, RoutingDecision.Publish publish) {
-        List<OutgoingRecord> records = new ArrayList<>(publish.records());
-        if (publish.audited()) {
-            records.add(task.policies.redactor().auditCopy(event, publish.records()));
-        }
-        task.policies.redactor().eventScrubRequest(event).ifPresent(records::add);
-        long now = task.now();
-        long committed = CommitTime.of(event.record().headers()).orElse(now);
-        Plan plan = Plan.send(records, () -> {
-            if (event.orderingKey() != null) {
-                lateReplays.delivered(lane, event.seq());
-                if (event.record().has(HeaderName.REPLAY_ID)) {
-                    lateReplays.recordDeadLetterRemoved(lane);
-                }
-            }
-            task.metrics.recordRouted(channel, Duration.ofMillis(Math.max(0, now - committed)));
-            task.metrics.recordAttempts(row.status().attempts());
-        });
-        return new Attempt(plan, row.event(LaneEvent.Kind.DONE), null);
-    }
-
-    /** Rows without a key wait for a destination on one shared lane. */
-    private Attempt waitForDestination(LaneRow row, DecodedRecord event, RoutingDecision.Wait wait) {
-        int attempts = row.status().attempts();
-        int revision = row.status().revision() + 1;
-        int waits = 1 + timesFoundDown(row) + (wait.isKnownDown() ? 1 : 0);
-        boolean isFirstWait = wait.isKnownDown() && timesFoundDown(row) == 0;
-        return new Attempt(
-                isFirstWait ? sendWaitingNotice(event.record(), event.seq(), attempts, wait.until()) : Plan.NONE,
-                new LaneEvent(
-                        LaneEvent.Kind.UNDELIVERABLE,
-                        row.place(),
-                        revision,
-                        wait.until(),
-                        attempts,
-                        waits,
-                        event.record()),
-                event.orderingKey() == null
-                        ? LaneKey.ofDestination(channel, event.source(), wait.destination())
-                        : laneOf(event));
-    }
-
-    /** How often the destination was found down. Once a row has waited, its stored count is one higher than that. */
-    private static int timesFoundDown(LaneRow row) {
-        return Math.max(0, row.status().waits() - 1);
-    }
-
-    private Attempt retry(LaneRow row, DecodedRecord event, RoutingDecision.Retry retry) {
-        RawRecord record = withFailureHeaders(event.record(), retry);
-        int revision = row.status().revision() + 1;
-        return new Attempt(
-                sendWaitingNotice(record, event.seq(), retry.attempts(), retry.at())
-                        .then(() -> reportRetry(event, retry)),
-                new LaneEvent(LaneEvent.Kind.FAILED, row.place(), revision, retry.at(), retry.attempts(), 0, record),
-                laneOf(event));
-    }
-
-    private void reportRetry(DecodedRecord event, RoutingDecision.Retry retry) {
-        task.metrics.recordRetry(Topics.EVENTS);
-        LOG.warn(
-                "Attempt failed: rowId={} key={} attempt={} reason={} name={}; its key is blocked until the retry at {}",
-                SafeText.of(event.rowId()),
-                SafeText.of(event.orderingKey()),
-                retry.attempts(),
-                retry.cause(),
-                SafeText.of(event.name()),
-                Instant.ofEpochMilli(retry.at()));
-    }
-
-    private RawRecord withFailureHeaders(RawRecord record, RoutingDecision.Retry retry) {
-        String now = Long.toString(task.now());
-        Headers headers = record.headers();
-        return record.with(RouterRecords.withError(headers.toBuilder(), retry.error())
-                .put(HeaderName.REASON, retry.cause().text())
-                .put(HeaderName.STAGE, RoutingDecider.STAGE)
-                .put(HeaderName.ATTEMPT, retry.attempts())
-                .put(HeaderName.FAILED_AT, now)
-                .put(
-                        HeaderName.FIRST_FAILED_AT,
-                        headers.text(HeaderName.FIRST_FAILED_AT).orElse(now))
-                .build());
-    }
-
-    private Plan sendWaitingNotice(RawRecord record, Place seq, int attempts, long until) {
-        return Plan.send(RouterRecords.waitingNotice(record, seq, task.topics.retry(channel), attempts, until));
-    }
-
-    /**
-     * Plans the dead letter of a malformed record. It can stop its key only if it has a place, and the id and source
-     * that an operator needs to skip it.
-     */
-    Plan onMalformed(MalformedRecord malformed) {
-        RawRecord record = malformed.record();
-        if (record.is(RecordKind.CONTROL)) {
-            return deadLetters.planUnreadable(malformed);
-        }
-        Place seq = malformed.seq();
-        String key = record.headers().text(HeaderName.CE_PARTITIONKEY).orElse(null);
-        if (seq == null || !record.has(HeaderName.CE_SOURCE) || !record.has(HeaderName.CE_ID)) {
-            return deadLetters.plan(malformed, 1);
-        }
-        LaneKey lane = LaneKey.of(channel, record.text(HeaderName.CE_SOURCE), key, malformed.rowId());
-        LaneRow row = LaneRow.fresh(seq, record);
-        return enqueueIfUnfinished(row, deadLetter(lane, row, malformed.rowId(), DeadLetterCause.of(malformed, 1)));
-    }
-
-    private Attempt reject(LaneKey lane, LaneRow row, Reason reason, ErrorDetails error, String stage) {
-        String rowId = row.record().headers().text(HeaderName.CE_ID).orElseGet(row.record()::origin);
-        return deadLetter(
-                lane, row, rowId, new DeadLetterCause(reason, row.status().attempts(), error, stage, row.place()));
-    }
-
-    private Attempt deadLetter(LaneKey lane, LaneRow row, String rowId, DeadLetterCause cause) {
-        Plan plan = deadLetters.plan(row.record(), rowId, cause);
-        Place seq = cause.seq();
-        if (seq != null && lane.type() == LaneKey.LaneType.KEYED) {
-            plan = plan.then(
-                    () -> lateReplays.recordDeadLetter(lane, seq, row.record().has(HeaderName.REPLAY_ID)));
-        }
-        return stopsKey(lane, row)
-                ? new Attempt(plan, row.with(stopMarker(row.record())).event(LaneEvent.Kind.STOPPED), lane)
-                : new Attempt(plan, row.event(LaneEvent.Kind.DEAD), null);
-    }
-
-    private boolean stopsKey(LaneKey lane, LaneRow row) {
-        return lane.type() == LaneKey.LaneType.KEYED
-                && task.decider.stopsKey(row.record().headers());
+        return task.lanes.mustReject(lane, row, attempts.stopsKey(lane, row), task.now())
+                ? attempts.rejectOverflow(lane, row)
+                : attempts.planLaneUpdate(lane, row.event(kind));
     }
 }

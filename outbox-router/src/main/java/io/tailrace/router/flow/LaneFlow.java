@@ -1,6 +1,7 @@
 package io.tailrace.router.flow;
 
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
@@ -8,7 +9,6 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;
 import io.tailrace.router.lane.LaneRow;

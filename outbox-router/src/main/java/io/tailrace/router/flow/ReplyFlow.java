@@ -1,6 +1,7 @@
 package io.tailrace.router.flow;
 
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -11,7 +12,6 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.MalformedRecord;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;

@@ -1,8 +1,8 @@
 package io.tailrace.router.flow;
 
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.decode.MalformedRecord;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.ByteStore;
 import io.tailrace.router.lane.WorkBudget;
@@ -79,9 +79,9 @@ public final class TaskRouter {
         this.dueClock = task.dueIndex.clock();
         this.rollbackDetector = new ClockRollbackDetector(stores.history());
         this.topics = context.topics();
-        handlers.put(topics.rawEvents(), new TopicHandler(events::onRawRecord, events::onMalformed));
+        handlers.put(topics.rawEvents(), new TopicHandler(events::onRawRecord, events.attempts::onMalformed));
         handlers.put(topics.rawCommands(), new TopicHandler(commands::onRawRecord, commands::onMalformed));
-        handlers.put(topics.retry(Topics.EVENTS), new TopicHandler(this::onRetryRecord, events::onMalformed));
+        handlers.put(topics.retry(Topics.EVENTS), new TopicHandler(this::onRetryRecord, events.attempts::onMalformed));
     }
 
     /**
@@ -193,7 +193,7 @@ public final class TaskRouter {
 
     private void onLaneTimer(DueEntry.LaneTimer wake, long now, WorkBudget budget) {
         String channel = wake.lane().channel();
-        LaneFlow flow = channel.equals(Topics.EVENTS) ? events : subscriptions.find(channel);
+        LaneFlow flow = channel.equals(Topics.EVENTS) ? events.attempts : subscriptions.find(channel);
         if (flow == null) {
             subscriptions.postpone(wake, now);
         } else {
