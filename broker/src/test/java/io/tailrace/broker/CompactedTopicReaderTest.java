@@ -44,7 +44,8 @@ class CompactedTopicReaderTest {
             producer.flush();
             producer.abortTransaction();
         }
-        Map<Bytes, CompactedTopicReader.LatestRecord> live = new CompactedTopicReader(kafka, topic).read(TIMEOUT, Optional::of);
+        Map<Bytes, CompactedTopicReader.LatestRecord> live =
+                new CompactedTopicReader(kafka, topic).read(TIMEOUT, Optional::of);
         Map<String, String> values = new HashMap<>();
         live.forEach((key, record) -> values.put(key.utf8(), record.value().utf8()));
         assertThat(values).containsOnly(Map.entry("one", "1"), Map.entry("two", "2"));
@@ -120,8 +121,8 @@ class CompactedTopicReaderTest {
             mine.beginTransaction();
             send(mine, topic, "mine", "committed");
             mine.commitTransaction();
-            CompletableFuture<Map<Bytes, CompactedTopicReader.LatestRecord>> read =
-                    CompletableFuture.supplyAsync(() -> new CompactedTopicReader(kafka, topic).read(TIMEOUT, Optional::of));
+            CompletableFuture<Map<Bytes, CompactedTopicReader.LatestRecord>> read = CompletableFuture.supplyAsync(
+                    () -> new CompactedTopicReader(kafka, topic).read(TIMEOUT, Optional::of));
             assertThat(read.completeOnTimeout(Map.of(), 1, TimeUnit.SECONDS).get())
                     .as("the read waits for the open transaction")
                     .isEmpty();
@@ -135,7 +136,8 @@ class CompactedTopicReaderTest {
     @Test
     void emptyTopicYieldsNoRecords(Stack stack) {
         String topic = stack.createTopic("empty", 3, Map.of("cleanup.policy", "compact"));
-        assertThat(new CompactedTopicReader(new KafkaConfig(stack.bootstrapServers(), Map.of()), topic).read(TIMEOUT, Optional::of))
+        assertThat(new CompactedTopicReader(new KafkaConfig(stack.bootstrapServers(), Map.of()), topic)
+                        .read(TIMEOUT, Optional::of))
                 .isEmpty();
     }
 

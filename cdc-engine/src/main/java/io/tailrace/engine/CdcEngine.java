@@ -303,7 +303,9 @@ public final class CdcEngine implements Part {
 
     private String awaitEnd(EngineRun run, SlotLease lease) {
         CompletableFuture<String> end = run.ended();
-        var unusedLease = lease.lost().thenAccept(cause -> end.complete("this engine stops reading the slot, because the lease is lost: " + cause));
+        var unusedLease = lease.lost()
+                .thenAccept(cause ->
+                        end.complete("this engine stops reading the slot, because the lease is lost: " + cause));
 
         StallDetector stallDetector =
                 new StallDetector(config.slot(), state.stallTimeout(), this::writeHeartbeat, state);

@@ -148,7 +148,7 @@ final class EngineRun {
         // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
         source.writeHeartbeat();
         LOG.info(
-                "Streaming changes from PostgreSQL to Kafka: slot={} position={} found={}",
+                "Streaming changes from PostgreSQL to Kafka: slot={} position={} resumed={}",
                 config.slot(),
                 from.toJson(),
                 last.isPresent());
@@ -225,7 +225,8 @@ final class EngineRun {
                 .ifPresent(rawProducer::commit);
         requireNoProblems(result.problems());
         result.failoverWarning()
-                .ifPresent(warning -> LOG.warn("PostgreSQL's timeline has changed: {}: slot={}", warning, config.slot()));
+                .ifPresent(
+                        warning -> LOG.warn("PostgreSQL's timeline has changed: {}: slot={}", warning, config.slot()));
         WalPosition from = result.resumePosition().orElseThrow();
         // Committed before the first row. From now on a missing position counts as lost, and this version of the
         // publication is the baseline for detecting changes.

@@ -41,7 +41,9 @@ final class TaskMonitoring implements AutoCloseable {
             server = MonitoringServer.start(config, metrics, () -> List.of(engine));
         } catch (StartRefused busy) {
             nextAttemptNanos = System.nanoTime() + RETRY_INTERVAL.toNanos();
-            LOG.warn("The HTTP port cannot be opened. Capture continues without metrics, and tries the port again: {}", busy.getMessage());
+            LOG.warn(
+                    "The HTTP port cannot be opened. Capture continues without metrics, and tries the port again: {}",
+                    busy.getMessage());
         }
     }
 

@@ -199,7 +199,8 @@ public final class EmbeddedBroker extends EmbeddedServer {
             } catch (ExecutionException e) {
                 throw new IllegalStateException(e.getCause());
             } catch (TimeoutException e) {
-                throw new IllegalStateException("Kafka's startup did not finish within " + START_TIMEOUT_SECONDS + " s", e);
+                throw new IllegalStateException(
+                        "Kafka's startup did not finish within " + START_TIMEOUT_SECONDS + " s", e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("interrupted while waiting for Kafka to start", e);

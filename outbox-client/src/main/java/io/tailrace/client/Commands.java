@@ -117,7 +117,8 @@ public final class Commands {
             throws SQLException {
         if (runAt.size() != commands.size()) {
             throw new IllegalArgumentException(
-                    "scheduleAll got %s instants for %s commands: give one due time for each command".formatted(runAt.size(), commands.size()));
+                    "scheduleAll got %s instants for %s commands: give one due time for each command"
+                            .formatted(runAt.size(), commands.size()));
         }
         return write(connection, commands, runAt.stream().map(RunAt::at).toList());
     }

@@ -37,7 +37,8 @@ public final class Event extends Row<Event> {
     public Event version(int eventVersion) {
         if (name.version(OptionalInt.of(eventVersion)).isEmpty()) {
             throw new IllegalArgumentException(
-                    "event_version %d contradicts the name '%s' or is below 1; a name that ends in .v2 allows only version 2".formatted(eventVersion, name.text()));
+                    "event_version %d contradicts the name '%s' or is below 1; a name that ends in .v2 allows only version 2"
+                            .formatted(eventVersion, name.text()));
         }
         return new Event(name, OptionalInt.of(eventVersion), content());
     }

@@ -86,9 +86,11 @@ public final class EngineProof {
         try (TopicScan scan = testbed.scan(List.of(topics.rawEvents(), topics.rawCommands()))) {
             CaptureAudit reader = new CaptureAudit(testbed.sql, scan);
             ProofProcess engine = faults.startEngine();
-            testbed.requireInTime(reader.readToMarker(0, testbed.timeout), "the first end-of-test marker row did not reach Kafka");
+            testbed.requireInTime(
+                    reader.readToMarker(0, testbed.timeout), "the first end-of-test marker row did not reach Kafka");
             // That row's transaction may still be open in other partitions. The next one begins only after it.
-            testbed.requireInTime(reader.readToMarker(1, testbed.timeout), "the second end-of-test marker row did not reach Kafka");
+            testbed.requireInTime(
+                    reader.readToMarker(1, testbed.timeout), "the second end-of-test marker row did not reach Kafka");
             engine.kill();
             return reader.readToEnd();
         }

@@ -64,8 +64,7 @@ class EngineProofTest {
     static ProofResult run(Path directory, ResumeMode resume, WorkloadKind workload, List<Phase> phases)
             throws Exception {
         long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
-        EngineProofSettings settings =
-                new EngineProofSettings(phases, seed, workload, resume);
+        EngineProofSettings settings = new EngineProofSettings(phases, seed, workload, resume);
         ProofResult verdict = EngineProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());
         return verdict;

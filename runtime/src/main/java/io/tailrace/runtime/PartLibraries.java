@@ -28,7 +28,9 @@ final class PartLibraries {
 
     private static void require(ClassLoader loader, String resource, String artifact) {
         if (loader.getResource(resource) == null) {
-            throw new StartRefused("the engine or router is configured to run, but its library is missing: add the dependency io.tailrace:" + artifact);
+            throw new StartRefused(
+                    "the engine or router is configured to run, but its library is missing: add the dependency io.tailrace:"
+                            + artifact);
         }
         Properties kafka = new Properties();
         try (InputStream in = loader.getResourceAsStream("kafka/kafka-version.properties")) {

@@ -250,7 +250,8 @@ class LiveRouterChangesTest {
     }
 
     private static Replay.ActionReport skip(UUID row, boolean dryRun) {
-        return pipeline.deadLetters().skip(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of(row.toString())), request(dryRun));
+        return pipeline.deadLetters()
+                .skip(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of(row.toString())), request(dryRun));
     }
 
     private static Replay.ActionReport replay(UUID row) {

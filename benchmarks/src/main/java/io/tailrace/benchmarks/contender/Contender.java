@@ -135,8 +135,8 @@ public enum Contender {
         return Arrays.stream(values())
                 .filter(contender -> contender.text.equals(text))
                 .findAny()
-                .orElseThrow(
-                        () -> new IllegalArgumentException("contender '" + text + "' is not one of " + texts(List.of(values()))));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "contender '" + text + "' is not one of " + texts(List.of(values()))));
     }
 
     public static List<String> texts(List<Contender> contenders) {

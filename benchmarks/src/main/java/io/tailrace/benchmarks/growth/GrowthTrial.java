@@ -122,13 +122,15 @@ final class GrowthTrial {
                         .setOut(out)
                         .execute(arguments);
                 if (exitCode != 0) {
-                    throw new IllegalStateException("the measured command '%s' exited with %d".formatted(line, exitCode));
+                    throw new IllegalStateException(
+                            "the measured command '%s' exited with %d".formatted(line, exitCode));
                 }
             }
         });
         try (Stream<String> lines = Files.lines(output)) {
             if (lines.count() < minLines) {
-                throw new IllegalStateException("the measured command '%s' printed fewer than %d lines".formatted(line, minLines));
+                throw new IllegalStateException(
+                        "the measured command '%s' printed fewer than %d lines".formatted(line, minLines));
             }
         }
     }

@@ -97,7 +97,8 @@ final class CommandSql {
             case TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED ->
                 "INSERT INTO %s (command_name, ordering_key, payload) SELECT %s, %s, (%s)::json FROM %s"
                         .formatted(COMMANDS, NAME, key, payload, numbers);
-            default -> throw new IllegalArgumentException(contender.text() + " cannot be measured by the commands benchmark");
+            default ->
+                throw new IllegalArgumentException(contender.text() + " cannot be measured by the commands benchmark");
         };
     }
 

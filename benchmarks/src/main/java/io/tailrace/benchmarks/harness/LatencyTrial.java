@@ -102,7 +102,8 @@ public record LatencyTrial(
         IntToLongFunction since = row -> {
             long due = first + row * step;
             if (writer.commitMicros(row) > due) {
-                throw new IllegalStateException("invalid run: scheduled command %d was committed after its due time".formatted(row));
+                throw new IllegalStateException(
+                        "invalid run: scheduled command %d was committed after its due time".formatted(row));
             }
             if (arrivals.micros(row) < due) {
                 throw new IllegalStateException("scheduled command %d arrived before its due time".formatted(row));

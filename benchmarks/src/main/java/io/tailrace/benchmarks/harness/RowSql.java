@@ -79,7 +79,8 @@ public final class RowSql {
             case EVENT_ROUTER ->
                 EVENT_ROUTER_NAME + " (id, aggregatetype, type, aggregateid, payload, " + ORIGIN_COLUMNS
                         + ") SELECT gen_random_uuid(), 'order', " + NAME + ", ";
-            case TAILRACE_MESSAGES, COMMANDS -> throw new IllegalStateException("bug in the benchmark: outbox kind " + outbox + " has no event table");
+            case TAILRACE_MESSAGES, COMMANDS ->
+                throw new IllegalStateException("bug in the benchmark: outbox kind " + outbox + " has no event table");
         };
         return "INSERT INTO " + into + KEY + ", (" + PAYLOAD + ")::json, " + ORIGIN + " FROM " + numbers;
     }

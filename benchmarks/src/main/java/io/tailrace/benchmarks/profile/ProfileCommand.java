@@ -41,8 +41,8 @@ public final class ProfileCommand implements Callable<Integer> {
         RecordedEvent drain = events.stream()
                 .filter(event -> event.getEventType().getName().equals(DrainEvent.NAME))
                 .max(Comparator.comparing(RecordedEvent::getStartTime))
-                .orElseThrow(() ->
-                        new IllegalArgumentException(recording + " contains no benchmark run; record one with capture --jfr"));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        recording + " contains no benchmark run; record one with capture --jfr"));
         ResourceUsage measured = ResourceUsage.of(drain.getString(DrainEvent.MEASURED));
         System.out.print(table(measured, samples(events, drain.getStartTime(), drain.getEndTime())));
         return 0;

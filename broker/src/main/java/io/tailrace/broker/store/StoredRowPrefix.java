@@ -22,7 +22,8 @@ public record StoredRowPrefix(Place place, RowState state) {
     public ByteWriter writeTo(ByteWriter out) {
         int index = Arrays.asList(STORED_STATES).indexOf(state);
         if (index < 0) {
-            throw new IllegalStateException("a row that has left its key's queue (state ABSENT) must be deleted, not stored; this is a bug in the router");
+            throw new IllegalStateException(
+                    "a row that has left its key's queue (state ABSENT) must be deleted, not stored; this is a bug in the router");
         }
         return out.writeByte(FORMAT_VERSION).writeVarlong(place.packed()).writeByte(index + 1);
     }

@@ -45,6 +45,7 @@ public final class AbortableSocketFactory extends SocketFactory {
     }
 
     private static UnsupportedOperationException unsupported() {
-        return new UnsupportedOperationException("the engine's JDBC socket factory creates only unconnected sockets; call createSocket() without an address");
+        return new UnsupportedOperationException(
+                "the engine's JDBC socket factory creates only unconnected sockets; call createSocket() without an address");
     }
 }

@@ -43,7 +43,9 @@ public record MovedTable(
         try {
             return JSON.readValue(json, MovedTable.class);
         } catch (IOException e) {
-            throw new IllegalStateException("cannot read the stored definition of an outbox table taken over from Debezium; upgrade the engine: " + e);
+            throw new IllegalStateException(
+                    "cannot read the stored definition of an outbox table taken over from Debezium; upgrade the engine: "
+                            + e);
         }
     }
 
@@ -58,11 +60,12 @@ public record MovedTable(
             JSON.readTree(json).forEach(field -> fields.add(field.textValue()));
         } catch (IOException e) {
             // The exception's message would quote row data.
-            throw new IllegalArgumentException(
-                    "the row copied from a Debezium outbox table cannot be read as JSON: " + e.getClass().getSimpleName());
+            throw new IllegalArgumentException("the row copied from a Debezium outbox table cannot be read as JSON: "
+                    + e.getClass().getSimpleName());
         }
         if (fields.isEmpty()) {
-            throw new IllegalArgumentException("the row was not written by the trigger that tailrace db move-in puts on a Debezium outbox table");
+            throw new IllegalArgumentException(
+                    "the row was not written by the trigger that tailrace db move-in puts on a Debezium outbox table");
         }
         return fields;
     }

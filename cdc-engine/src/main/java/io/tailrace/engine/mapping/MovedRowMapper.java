@@ -71,7 +71,7 @@ final class MovedRowMapper {
                 MessageMapper.isUuid(Bytes.utf8(id).array()) ? tables.definition(id) : Optional.empty();
         return new EventRouterConverter(
                 id,
-                MovedTable.fromJson(definition.orElseThrow(
-                        () -> new IllegalArgumentException("the row belongs to no table that was moved in from Debezium with tailrace db move-in"))));
+                MovedTable.fromJson(definition.orElseThrow(() -> new IllegalArgumentException(
+                        "the row belongs to no table that was moved in from Debezium with tailrace db move-in"))));
     }
 }

@@ -303,7 +303,8 @@ public final class GapRecovery {
             if (!UNREADABLE_SLOT.contains(String.valueOf(e.getSQLState()))) {
                 throw e;
             }
-            progress.accept("the slot cannot be read, so any WAL-only events of emit() in it are lost: " + e.getMessage());
+            progress.accept(
+                    "the slot cannot be read, so any WAL-only events of emit() in it are lost: " + e.getMessage());
             return OptionalLong.empty();
         }
     }
@@ -324,7 +325,8 @@ public final class GapRecovery {
     /** Makes the slot start at a new snapshot. Refuses, with the slot unchanged, if that would skip an event of {@code emit}. */
     private RecreatedSlot moveSlot(PreflightResult assessment, SlotLease lease, boolean readable) throws SQLException {
         if (!readable || !RecreatedSlot.isReusable(connections, config.slot())) {
-            warnings.add("the slot was missing or unusable: any WAL-only events of emit() that committed in the gap are lost");
+            warnings.add(
+                    "the slot was missing or unusable: any WAL-only events of emit() that committed in the gap are lost");
             blockEngineStarts(lease);
             return RecreatedSlot.replace(connections, config.slot(), progress);
         }

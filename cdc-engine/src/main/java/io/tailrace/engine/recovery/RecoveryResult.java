@@ -142,8 +142,9 @@ record RecoveryResult(
                             .formatted(preflight.gapFrom(), Lsn.format(gapTo)));
         }
         if (epoch() != epochBefore) {
-            notes.add("a raw topic was recreated, or may have been: the epoch is now %d (previously %d), so that new rows sort after old ones"
-                    .formatted(epoch(), epochBefore));
+            notes.add(
+                    "a raw topic was recreated, or may have been: the epoch is now %d (previously %d), so that new rows sort after old ones"
+                            .formatted(epoch(), epochBefore));
         }
         return List.copyOf(notes);
     }

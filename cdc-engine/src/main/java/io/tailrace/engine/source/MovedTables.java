@@ -44,7 +44,8 @@ public interface MovedTables {
                         row -> row.getString(1),
                         id);
             } catch (SQLException e) {
-                throw new IllegalStateException("cannot read the definitions of the outbox tables taken over from Debezium in " + table, e);
+                throw new IllegalStateException(
+                        "cannot read the definitions of the outbox tables taken over from Debezium in " + table, e);
             }
         };
     }

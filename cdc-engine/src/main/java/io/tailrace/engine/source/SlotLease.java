@@ -77,7 +77,10 @@ public final class SlotLease implements AutoCloseable {
                     return tryAcquire(session);
                 } catch (SQLException ended) {
                     // The session may have timed out while this process was paused, so try a new one.
-                    LOG.debug("The database session in which this engine waits for the slot's lock has ended; reconnecting: slot={}", slot, ended);
+                    LOG.debug(
+                            "The database session in which this engine waits for the slot's lock has ended; reconnecting: slot={}",
+                            slot,
+                            ended);
                     close();
                 }
             }

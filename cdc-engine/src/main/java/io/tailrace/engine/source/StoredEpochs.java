@@ -17,8 +17,9 @@ public final class StoredEpochs {
     private static final String HIGHEST_PLACE =
             "SELECT coalesce(max(place), 0) FROM %s WHERE place IS NOT NULL AND status IN ('PENDING', 'DEAD')";
 
-    private static final String UNREADABLE = "this role may not read %1$s, so its waiting rows were not checked. If an earlier recovery raised the"
-            + " epoch (the count of raw topic recreations), new rows can overtake them. The role needs: GRANT SELECT ON %1$s";
+    private static final String UNREADABLE =
+            "this role may not read %1$s, so its waiting rows were not checked. If an earlier recovery raised the"
+                    + " epoch (the count of raw topic recreations), new rows can overtake them. The role needs: GRANT SELECT ON %1$s";
 
     private StoredEpochs() {}
 

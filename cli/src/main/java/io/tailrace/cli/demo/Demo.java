@@ -236,10 +236,10 @@ final class Demo {
             throws SQLException, InterruptedException, DemoAbortedException {
         while (!condition.isMet()) {
             if (elapsedMs() > TIMEOUT.toMillis()) {
-                throw new DemoAbortedException("timed out waiting for " + description + diagnosis(stack));
+                throw new DemoAbortedException("The demo timed out waiting for " + description + diagnosis(stack));
             }
             if (shutdown.isRequestedWithin(POLL_INTERVAL)) {
-                throw new DemoAbortedException("was cancelled while waiting for " + description);
+                throw new DemoAbortedException("The demo was cancelled while waiting for " + description);
             }
         }
     }

@@ -46,7 +46,7 @@ public final class DemoVerb extends Verb.WithOutput {
             err.println("Failed checks:");
             summary.violations().forEach(violation -> err.println("  " + violation));
         } catch (Demo.DemoAbortedException e) {
-            err.println("The demo " + e.getMessage());
+            err.println(e.getMessage());
         }
         err.println("The log of all parts: " + log);
         return ExitCodes.FAILED;

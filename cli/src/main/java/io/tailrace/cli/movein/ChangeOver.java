@@ -115,7 +115,8 @@ public final class ChangeOver {
 
     private void checkInstallation(TailraceConfig config) throws SQLException {
         if (config.outbox().mode() != OutboxMode.TABLE) {
-            throw new StartRefused("rows of a table taken over from Debezium pass through the outbox table: set outbox.mode to table");
+            throw new StartRefused(
+                    "rows of a table taken over from Debezium pass through the outbox table: set outbox.mode to table");
         }
         String outbox = tables.qualified(tables.outbox());
         require(

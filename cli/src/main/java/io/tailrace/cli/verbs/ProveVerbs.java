@@ -105,10 +105,7 @@ public final class ProveVerbs extends Verb.Group {
         @Override
         public Integer call() throws IOException, SQLException {
             EngineProofSettings settings = UsageError.ifInvalid(() -> new EngineProofSettings(
-                    List.of(new EngineProofSettings.Phase(fault, kills)),
-                    seed(),
-                    workload,
-                    resume));
+                    List.of(new EngineProofSettings.Phase(fault, kills)), seed(), workload, resume));
             return prove((directory, progress, cancelled) -> {
                 ProofResult verdict = EngineProof.run(settings, directory, progress, cancelled);
                 return new PrintableResult(
@@ -162,8 +159,7 @@ public final class ProveVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws IOException, SQLException {
-            KillSettings settings = UsageError.ifInvalid(
-                    () -> new KillSettings(kills, seed(), guarantee));
+            KillSettings settings = UsageError.ifInvalid(() -> new KillSettings(kills, seed(), guarantee));
             return prove((directory, progress, cancelled) ->
                     toResult(RouterProof.run(settings, directory, progress, cancelled)));
         }
@@ -229,8 +225,7 @@ public final class ProveVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws IOException, SQLException {
-            KillSettings settings = UsageError.ifInvalid(
-                    () -> new KillSettings(kills, seed(), guarantee));
+            KillSettings settings = UsageError.ifInvalid(() -> new KillSettings(kills, seed(), guarantee));
             return prove((directory, progress, cancelled) -> toResult(
                     CommandsProof.run(settings, outage.orElse(Duration.ZERO), directory, progress, cancelled)));
         }

@@ -58,7 +58,8 @@ public record SubscriptionConfig(
         Set<String> seen = new HashSet<>();
         for (String pattern : events) {
             new RoutePattern(pattern).validate().ifPresent(problem -> {
-                throw new IllegalArgumentException("invalid pattern in the subscription's events '%s': %s".formatted(pattern, problem));
+                throw new IllegalArgumentException(
+                        "invalid pattern in the subscription's events '%s': %s".formatted(pattern, problem));
             });
             if (!seen.add(pattern)) {
                 throw new IllegalArgumentException("event pattern '%s' is listed twice; remove one".formatted(pattern));

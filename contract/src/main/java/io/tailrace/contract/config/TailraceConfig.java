@@ -239,8 +239,9 @@ public record TailraceConfig(
      */
     public SourceConfig source() {
         if (sources.size() != 1) {
-            throw new IllegalStateException("one source database is expected, but there are several sources (%s): use the configuration of one of them"
-                    .formatted(sources.stream().map(SourceConfig::name).collect(Collectors.joining(", "))));
+            throw new IllegalStateException(
+                    "one source database is expected, but there are several sources (%s): use the configuration of one of them"
+                            .formatted(sources.stream().map(SourceConfig::name).collect(Collectors.joining(", "))));
         }
         return sources.get(0);
     }

@@ -52,7 +52,8 @@ public record RetryPolicy(Duration base, Duration cap, int maxAttempts) {
      */
     public Duration waitAfter(int attempts, double random) {
         if (attempts < 1) {
-            throw new IllegalArgumentException("cannot compute a retry delay: the number of failed attempts must be at least 1");
+            throw new IllegalArgumentException(
+                    "cannot compute a retry delay: the number of failed attempts must be at least 1");
         }
         double exponential = base.toMillis() * Math.pow(2, Math.min(attempts - 1, 62));
         double jittered = exponential * (1 - JITTER + 2 * JITTER * random);

@@ -129,7 +129,8 @@ public final class CommandAdmin {
         public Filter {
             Objects.requireNonNull(status, "status");
             if (limit < 1 || limit > MAX_LIST_SIZE) {
-                throw new IllegalArgumentException("the command list's limit must be 1 to " + MAX_LIST_SIZE + ", is " + limit);
+                throw new IllegalArgumentException(
+                        "the command list's limit must be 1 to " + MAX_LIST_SIZE + ", is " + limit);
             }
         }
     }

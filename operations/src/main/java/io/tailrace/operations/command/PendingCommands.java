@@ -83,8 +83,8 @@ public final class PendingCommands {
             return Stream.of(values())
                     .filter(state -> state.text().equals(text))
                     .findAny()
-                    .orElseThrow(() ->
-                            new IllegalArgumentException("A pending command's state must be due, running, scheduled or blocked."));
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "A pending command's state must be due, running, scheduled or blocked."));
         }
     }
 

@@ -122,8 +122,9 @@ final class EventLanes {
         int attempts = row.attempts();
         Headers headers = row.record().headers();
         String name = headers.text(HeaderName.CE_TYPE).orElse("");
-        State state =
-                isStopped ? State.STOPPED : row.waits() > 0 ? State.UNDELIVERABLE : attempts > 0 ? State.RETRYING : State.DUE;
+        State state = isStopped
+                ? State.STOPPED
+                : row.waits() > 0 ? State.UNDELIVERABLE : attempts > 0 ? State.RETRYING : State.DUE;
         Optional<Instant> until = Optional.of(row.notBefore())
                 .filter(at -> at > 0 && at < Long.MAX_VALUE)
                 .map(Instant::ofEpochMilli);

@@ -243,14 +243,19 @@ class DeadLetterAdminTest {
     void discardRemovesLetterAndWritesAuditRecord() {
         dlq.addEvents(3, 1);
         OperatorRequest dry = new OperatorRequest("dry", "somebody", true);
-        assertThat(deadLetters.discard(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-1")), dry).rows())
+        assertThat(deadLetters
+                        .discard(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-1")), dry)
+                        .rows())
                 .extracting(Replay.LetterResult::text)
                 .containsExactly("would-clear: discarded");
         assertThat(deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL)).hasSize(3);
         assertThat(stack.reader().uncommitted().read(config.topicNames().operations()))
                 .isEmpty();
         assertThat(deadLetters
-                        .discard(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-1", "row-9")), REQUEST.because("inserted anew"))
+                        .discard(
+                                Topics.EVENTS,
+                                DeadLetterFilter.ofRows(Set.of("row-1", "row-9")),
+                                REQUEST.because("inserted anew"))
                         .rows())
                 .extracting(Replay.LetterResult::text)
                 .containsExactly("cleared: discarded");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaHeaders;
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -17,7 +18,6 @@ import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.operations.deadletter.Replay.NewerCount;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.LaneCodec;
 import io.tailrace.router.lane.LaneRow;
 import io.tailrace.router.lane.RowStatus;
@@ -133,7 +133,8 @@ class NewerEventCounterTest {
                         .byRow())
                 .as("a dead row that is waiting again does not stop its key")
                 .isEqualTo(Map.of("row-2", new StoppedKey(2, true)));
-        assertThat(texts(deadLetters.skip(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-0", "row-2", "row-5", "row-99")), DRY)))
+        assertThat(texts(deadLetters.skip(
+                        Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-0", "row-2", "row-5", "row-99")), DRY)))
                 .isEqualTo(Map.of(
                         "row-0", "not-halted: this row does not stop its key",
                         "row-2", "would-skip: unblocks 2 newer rows",
@@ -173,7 +174,8 @@ class NewerEventCounterTest {
         writeLaneRow("k", 2, RowState.STOPPED);
         writeLaneRow("k", 3, RowState.WAITING);
         writeLaneRow("k", 4, RowState.WAITING);
-        assertThat(texts(deadLetters.discard(Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-0", "row-2", "row-5")), DRY)))
+        assertThat(texts(deadLetters.discard(
+                        Topics.EVENTS, DeadLetterFilter.ofRows(Set.of("row-0", "row-2", "row-5")), DRY)))
                 .isEqualTo(Map.of(
                         "row-0", "would-clear: discarded, unblocks 2 newer rows",
                         "row-2", "would-clear: discarded, the key has an earlier row",

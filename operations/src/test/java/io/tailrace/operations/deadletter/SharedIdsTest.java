@@ -72,8 +72,10 @@ class SharedIdsTest {
         values.forEach(value -> dlq.addAt(EVENTS, ID, config.ceSource(), values.indexOf(value), value));
         assertThat(listed(EVENTS)).isEqualTo(values);
         assertThat(letters.rowIds(EVENTS)).containsExactly(ID);
-        assertThatThrownBy(() -> letters.discard(EVENTS, DeadLetterFilter.ofRows(Set.of(ID)), REQUEST)).hasMessageContaining("letter id");
-        assertThatThrownBy(() -> letters.skip(EVENTS, DeadLetterFilter.ofRows(Set.of(ID)), REQUEST)).hasMessageContaining("letter id");
+        assertThatThrownBy(() -> letters.discard(EVENTS, DeadLetterFilter.ofRows(Set.of(ID)), REQUEST))
+                .hasMessageContaining("letter id");
+        assertThatThrownBy(() -> letters.skip(EVENTS, DeadLetterFilter.ofRows(Set.of(ID)), REQUEST))
+                .hasMessageContaining("letter id");
 
         letters.replay(EVENTS, selectByValue(EVENTS, "a"), REQUEST);
         letters.discard(EVENTS, selectByValue(EVENTS, "e"), REQUEST);
@@ -170,7 +172,8 @@ class SharedIdsTest {
     @Test
     void discardingAnUnreadableControlRecordDoesNotDiscardItsRow() {
         dlq.addMalformed(EVENTS, "retry-0@7", "control");
-        assertThat(letters.discard(EVENTS, DeadLetterFilter.ofRows(Set.of("retry-0@7")), REQUEST).count(Outcome.CLEARED))
+        assertThat(letters.discard(EVENTS, DeadLetterFilter.ofRows(Set.of("retry-0@7")), REQUEST)
+                        .count(Outcome.CLEARED))
                 .isEqualTo(1);
         assertThat(stack.reader().read(config.topicNames().retry(EVENTS))).isEmpty();
     }

@@ -112,8 +112,10 @@ class StoppedKeyActionsTest {
         String foreign =
                 "not-found: source %s is not configured".formatted(elsewhere().ceSource());
         for (OperatorRequest request : List.of(DRY, REQUEST)) {
-            assertThat(texts(letters.discard(BILLING, DeadLetterFilter.ofRows(Set.of(id(1))), request))).isEqualTo(Map.of(id(1), foreign));
-            assertThat(texts(letters.skip(BILLING, DeadLetterFilter.ofRows(Set.of(id(1))), request))).isEqualTo(Map.of(id(1), foreign));
+            assertThat(texts(letters.discard(BILLING, DeadLetterFilter.ofRows(Set.of(id(1))), request)))
+                    .isEqualTo(Map.of(id(1), foreign));
+            assertThat(texts(letters.skip(BILLING, DeadLetterFilter.ofRows(Set.of(id(1))), request)))
+                    .isEqualTo(Map.of(id(1), foreign));
         }
         assertThat(letters.discard(
                                 BILLING,

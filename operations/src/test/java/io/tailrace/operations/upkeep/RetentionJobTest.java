@@ -350,7 +350,10 @@ class RetentionJobTest {
         assertThat(scrubRequests(Topics.EVENTS)).as("no secrets to scrub").isEmpty();
 
         assertThat(new DeadLetterAdmin(billing)
-                        .discard("billing", DeadLetterFilter.ofRows(Set.of(id(2))), new Replay.OperatorRequest("r", "somebody", false))
+                        .discard(
+                                "billing",
+                                DeadLetterFilter.ofRows(Set.of(id(2))),
+                                new Replay.OperatorRequest("r", "somebody", false))
                         .count(Replay.Outcome.CLEARED))
                 .isEqualTo(1);
         assertThat(tables.inboxColumn(2, "concat(status, turn)")).isEqualTo("CANCELLED3");

@@ -115,8 +115,8 @@ public final class DeadLetterGuard implements AutoCloseable {
                 "reading " + topic,
                 () -> ends.putAll(AdminCalls.listOffsets(
                         admin, AdminCalls.listPartitions(admin, List.of(topic)), OffsetSpec.latest())));
-        ends.forEach(
-                (partition, end) -> attempt("copying dead letters in " + partition, () -> check(channel, partition, end)));
+        ends.forEach((partition, end) ->
+                attempt("copying dead letters in " + partition, () -> check(channel, partition, end)));
     }
 
     private void attempt(String step, Runnable work) {

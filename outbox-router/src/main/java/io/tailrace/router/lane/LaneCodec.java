@@ -4,12 +4,8 @@ import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
-import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.Reason;
-import io.tailrace.broker.store.RawRecord;
-import org.jspecify.annotations.Nullable;
 
 /** Serializes lanes (per-key queues) and their waiting rows for the router's state stores. */
 public final class LaneCodec {

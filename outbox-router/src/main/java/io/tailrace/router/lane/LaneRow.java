@@ -1,8 +1,8 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.record.Place;
-import io.tailrace.broker.store.RawRecord;
 
 /** A row queued for a blocked key, with its position in the queue, its retry status and its Kafka record. */
 public record LaneRow(Place place, RowStatus status, RawRecord record) {

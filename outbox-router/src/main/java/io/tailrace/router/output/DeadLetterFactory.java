@@ -30,6 +30,7 @@ import static io.tailrace.contract.header.HeaderName.STREAMS_TOPIC;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
@@ -37,7 +38,6 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
-import io.tailrace.broker.store.RawRecord;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;

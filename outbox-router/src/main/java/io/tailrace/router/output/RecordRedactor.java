@@ -11,6 +11,7 @@ import static io.tailrace.contract.header.HeaderName.SEQ;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.XID;
 
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
@@ -23,7 +24,6 @@ import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
-import io.tailrace.broker.store.RawRecord;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

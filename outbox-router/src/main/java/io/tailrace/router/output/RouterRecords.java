@@ -16,6 +16,7 @@ import static io.tailrace.contract.header.HeaderName.STAGE;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.XID;
 
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
@@ -25,7 +26,6 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
-import io.tailrace.broker.store.RawRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

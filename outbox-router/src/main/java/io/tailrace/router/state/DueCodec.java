@@ -3,10 +3,9 @@ package io.tailrace.router.state;
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.router.lane.LaneCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,8 +70,7 @@ final class DueCodec {
             return new DueEntry.LaneTimer(at, LaneKey.read(in));
         }
         Position fields = Position.of(position);
-        RawRecord record =
-                RawRecord.read(new ByteReader(value).readVersion(FORMAT_VERSION, "a scheduled command"));
+        RawRecord record = RawRecord.read(new ByteReader(value).readVersion(FORMAT_VERSION, "a scheduled command"));
         return new DueEntry.Command(at, fields.seq(), fields.revision(), fields.rowId(), record);
     }
 }

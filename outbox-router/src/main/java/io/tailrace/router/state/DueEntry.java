@@ -1,9 +1,9 @@
 package io.tailrace.router.state;
 
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
-import io.tailrace.broker.store.RawRecord;
 
 /** An entry in the router's index of due times: a scheduled command, or the timer of a key's queue of waiting rows. */
 public sealed interface DueEntry {

@@ -81,6 +81,6 @@ public record HistorySection(ByteStore store, Section section) {
     }
 
     private ByteReader reader(Bytes value) {
-        return new ByteReader(value).readVersion(FORMAT_VERSION, "a value in the store 'past'");
+        return new ByteReader(value).readVersion(FORMAT_VERSION, "an entry of the router's history (store 'past')");
     }
 }

@@ -58,7 +58,8 @@ public final class RouterGroupMembership {
         try {
             AdminCalls.await(admin.listConsumerGroupOffsets(group, options).partitionsToOffsetAndMetadata());
         } catch (KafkaException e) {
-            throw new KafkaException("the coordinator of group %s cannot be queried: %s".formatted(group, e.getMessage()), e);
+            throw new KafkaException(
+                    "the coordinator of group %s cannot be queried: %s".formatted(group, e.getMessage()), e);
         }
     }
 

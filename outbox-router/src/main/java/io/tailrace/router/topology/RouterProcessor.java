@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.broker.store.RawRecord;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.TaskRouter;
 import io.tailrace.router.lane.ByteStore;

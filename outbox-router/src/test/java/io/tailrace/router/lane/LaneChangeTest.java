@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import java.util.ArrayList;
 import java.util.List;

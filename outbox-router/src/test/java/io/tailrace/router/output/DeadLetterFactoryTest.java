@@ -2,6 +2,7 @@ package io.tailrace.router.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -9,7 +10,6 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
-import io.tailrace.broker.store.RawRecord;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

@@ -53,9 +53,15 @@ class RoutingTableTest {
         Rule name = new Rule("sales.order", "name");
         for (List<Rule> order : List.of(List.of(all, prefix, name), List.of(name, prefix, all))) {
             RoutingTable routes = compiled(Default.NONE, order.toArray(Rule[]::new));
-            assertThat(resolve(routes, "sales.order")).map(route -> route.topics().get(0)).contains("name");
-            assertThat(resolve(routes, "sales.invoice")).map(route -> route.topics().get(0)).contains("prefix");
-            assertThat(resolve(routes, "stock.counted")).map(route -> route.topics().get(0)).contains("all");
+            assertThat(resolve(routes, "sales.order"))
+                    .map(route -> route.topics().get(0))
+                    .contains("name");
+            assertThat(resolve(routes, "sales.invoice"))
+                    .map(route -> route.topics().get(0))
+                    .contains("prefix");
+            assertThat(resolve(routes, "stock.counted"))
+                    .map(route -> route.topics().get(0))
+                    .contains("all");
         }
     }
 
@@ -70,7 +76,9 @@ class RoutingTableTest {
         RoutingTable routes = compiled(Default.NONE, new Rule("shop.*", "{name}"));
         assertThat(resolve(routes, "shop.commands")).isEmpty();
         assertThat(resolve(routes, "shop.raw.events")).isEmpty();
-        assertThat(resolve(routes, "shop.orders")).map(route -> route.topics().get(0)).contains("shop.orders");
+        assertThat(resolve(routes, "shop.orders"))
+                .map(route -> route.topics().get(0))
+                .contains("shop.orders");
     }
 
     @Test

@@ -3,10 +3,10 @@ package io.tailrace.router.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.lane.MemoryStore;
 import io.tailrace.router.lane.WorkBudget;
 import java.util.ArrayList;

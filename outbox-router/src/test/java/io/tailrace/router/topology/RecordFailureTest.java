@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.UnusableStateException;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -16,7 +17,6 @@ import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.router.decode.InputLimits;
-import io.tailrace.broker.store.RawRecord;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
 import io.tailrace.router.flow.TaskRouter;

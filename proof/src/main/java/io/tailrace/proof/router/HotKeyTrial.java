@@ -69,7 +69,8 @@ final class HotKeyTrial {
 
     private double p99(Map<String, Long> committed) {
         testbed.requireInTime(
-                observer.await(ObservedState.DELIVERED, committed.keySet()), "rows of keys other than the blocked one were not delivered");
+                observer.await(ObservedState.DELIVERED, committed.keySet()),
+                "rows of keys other than the blocked one were not delivered");
         return OtherKeysLatency.p99Ms(observer.latest(ObservedState.DELIVERED, committed.keySet()).stream()
                 .map(each -> each.readNanos() - committed.getOrDefault(each.id(), each.readNanos()))
                 .toList());

@@ -130,7 +130,9 @@ public final class RouterProof {
         }
         events.commit();
         try (TopicObserver.Reader reader = observer.read(DELETED_TOPICS)) {
-            testbed.requireInTime(observer.await(ObservedState.DELIVERED, ids), "the router did not deliver the crash test's first rows");
+            testbed.requireInTime(
+                    observer.await(ObservedState.DELIVERED, ids),
+                    "the router did not deliver the crash test's first rows");
             reader.finish();
         }
         routers.running().forEach(ProofProcess::mark);

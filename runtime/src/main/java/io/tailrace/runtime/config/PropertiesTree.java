@@ -68,7 +68,9 @@ final class PropertiesTree {
             return Objects.requireNonNull(value);
         }
         if (value != null || (!children.isEmpty() && !items.isEmpty())) {
-            throw new InvalidConfigException(key + " is set in conflicting forms: a property can have only one of a value, list items and further keys");
+            throw new InvalidConfigException(
+                    key
+                            + " is set in conflicting forms: a property can have only one of a value, list items and further keys");
         }
         return items.isEmpty()
                 ? toMap(key + ".")

@@ -89,7 +89,10 @@ public final class RunningParts implements AutoCloseable {
         try {
             closing.get(closeTimeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            LOG.error("Parts of this process (engine, router or executor) did not close within {} s of shutdown and are abandoned: {}", closeTimeout.toSeconds(), open);
+            LOG.error(
+                    "Parts of this process (engine, router or executor) did not close within {} s of shutdown and are abandoned: {}",
+                    closeTimeout.toSeconds(),
+                    open);
         } catch (ExecutionException bug) {
             LOG.error("Failed to close the engine, router or executor of this process during shutdown", bug.getCause());
         } catch (InterruptedException interrupted) {

@@ -78,8 +78,7 @@ final class SetupBroker {
 
     /** Starts the broker and applies the documented ACLs. */
     void start(List<String> jars, Path data) throws Exception {
-        String settings =
-                SETTINGS.formatted(port, adminPort, FreePorts.next(), protocol(), data, LOGIN_MODULE);
+        String settings = SETTINGS.formatted(port, adminPort, FreePorts.next(), protocol(), data, LOGIN_MODULE);
         if (setup.has(SetupTrait.TLS)) {
             Path keys = programs.write(
                     "server.pem",

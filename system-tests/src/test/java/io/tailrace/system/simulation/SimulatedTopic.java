@@ -67,8 +67,8 @@ final class SimulatedTopic {
     }
 
     private PartitionBarriers newBarriers() {
-        return new PartitionBarriers(
-                lower -> lower.stream().collect(Collectors.toMap(each -> each, each -> endOffsets[each.partition()])));
+        return new PartitionBarriers(lower ->
+                lower.stream().collect(Collectors.toMap(each -> each, each -> endOffsets[each.partition()])));
     }
 
     private Map<TopicPartition, OffsetAndMetadata> committed(Set<TopicPartition> partitions) {
