@@ -1,5 +1,4 @@
 # Configuration of all pods. `tailrace config reference` lists the other keys.
-# The alert rules expect this namespace and database name.
 namespace: shop
 
 source:
@@ -11,6 +10,9 @@ source:
 
 kafka:
   bootstrap-servers: kafka:9092
+
+# The defaults need three brokers. For a single one:
+# topics: {replication: 1, min-insync-replicas: 1}
 
 router:
   instance-id: ${POD_NAME}
