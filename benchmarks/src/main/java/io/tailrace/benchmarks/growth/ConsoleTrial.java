@@ -144,7 +144,7 @@ final class ConsoleTrial {
     private void measureDrain(TailracePipeline pipeline, ConsoleTabs console, List<String> tabs) throws Exception {
         FutureTask<Integer> feeder = new FutureTask<>(() -> feed(pipeline));
         new Thread(feeder, "feeder").start();
-        double[] open = new double[divisor == 1 ? 4 : 2];
+        double[] open = new double[divisor == 1 ? 12 : 2];
         double[] closed = new double[open.length];
         List<Answer> answers = new ArrayList<>();
         ConsoleCpu perCommand;
