@@ -24,7 +24,8 @@ class PropertiesTreeTest {
 
     @Test
     void refusesValueBesideFurtherKeys() {
-        assertThatThrownBy(() -> tree(Map.of("a.b", "1", "a.b.c", "2"))).hasMessageStartingWith("a.b can have only");
+        assertThatThrownBy(() -> tree(Map.of("a.b", "1", "a.b.c", "2")))
+                .hasMessageStartingWith("a.b is set in conflicting forms");
     }
 
     @Property(seed = "1")
