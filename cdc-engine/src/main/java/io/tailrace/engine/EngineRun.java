@@ -148,7 +148,7 @@ final class EngineRun {
         // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
         source.writeHeartbeat();
         LOG.info(
-                "Streaming changes from PostgreSQL to Kafka: slot={} position={} resumed={}",
+                "Streaming changes from PostgreSQL to Kafka: slot={} position={} found={}",
                 config.slot(),
                 from.toJson(),
                 last.isPresent());
