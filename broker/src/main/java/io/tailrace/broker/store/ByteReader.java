@@ -22,7 +22,7 @@ public final class ByteReader {
         int version = readByte();
         if (version < 1 || version > maxVersion) {
             throw new UnusableStateException(
-                    "the router's stored state cannot be read: %s has layout %d, but this release supports 1 to %d: it was written by a newer release. Upgrade to that release"
+                    "stored state cannot be read: %s has layout %d, but this release supports 1 to %d: it was written by a newer release. Upgrade to that release"
                             .formatted(description, version, maxVersion));
         }
         return this;

@@ -147,7 +147,7 @@ public final class WalStream {
                 return;
             } catch (IllegalStateException starting) {
                 // Debezium rejects close() while its tasks start and while it is already stopping.
-                LOG.debug("Debezium is still starting and cannot be closed yet", starting);
+                LOG.debug("Debezium is starting or already stopping, and cannot be closed yet", starting);
                 LockSupport.parkNanos(CLOSE_RETRY_INTERVAL.toNanos());
             } catch (IOException | RuntimeException e) {
                 LOG.debug("Failed to close Debezium", e);

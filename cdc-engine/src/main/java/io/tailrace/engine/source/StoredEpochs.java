@@ -19,7 +19,7 @@ public final class StoredEpochs {
 
     private static final String UNREADABLE =
             "this role may not read %1$s, so its waiting rows were not checked. If an earlier recovery raised the"
-                    + " epoch (the count of raw topic recreations), new rows can overtake them. The role needs: GRANT SELECT ON %1$s";
+                    + " epoch (a counter of raw topic recreations), new rows can overtake them. The role needs: GRANT SELECT ON %1$s";
 
     private StoredEpochs() {}
 

@@ -101,7 +101,7 @@ public final class ReplySender implements AutoCloseable {
      */
     public void send(RowTask task, ExecutorReply reply, OptionalLong asOfNanos) {
         if (asOfNanos.isPresent() && (System.nanoTime() - asOfNanos.getAsLong() > maxAgeNanos || task.isRevoked())) {
-            LOG.debug("An outcome is too old to send to the router; its row is checked again: {}", task.record());
+            LOG.debug("An outcome may be stale and is not sent; its row is checked again: {}", task.record());
             metrics.recordOutdatedReply();
             task.resubmit();
         } else if (asOfNanos.isPresent() && reply.kind() == RecordKind.DEAD) {

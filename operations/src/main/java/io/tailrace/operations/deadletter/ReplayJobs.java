@@ -94,7 +94,7 @@ public final class ReplayJobs implements AutoCloseable {
             mustWatch.set(true);
         } else if (job.state() == State.INTERRUPTED && takeovers.getOrDefault(job.id(), 0) < MAX_TAKEOVERS) {
             change(channel, State.RUNNING, "", jobs -> {
-                require(latest(jobs).equals(Optional.of(job)), "another process changed replay " + job.id());
+                require(latest(jobs).equals(Optional.of(job)), "replay " + job.id() + " has changed meanwhile");
                 return job;
             });
             takeovers.merge(job.id(), 1, Integer::sum);
