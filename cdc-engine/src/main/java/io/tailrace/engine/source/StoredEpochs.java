@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Finds the highest epoch, the count of raw topic recreations, in the sequence numbers that pending and dead rows have
+ * Finds the highest epoch, a counter of raw topic recreations, in the sequence numbers that pending and dead rows have
  * in PostgreSQL. After the loss of Kafka's data, nothing else records them.
  */
 public final class StoredEpochs {

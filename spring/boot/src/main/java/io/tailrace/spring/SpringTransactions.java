@@ -18,7 +18,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Runs handlers in Spring transactions, so that their repository writes commit together with the completion of the
- * command. The data source must connect to the source database, with the executor's privileges and a socket timeout.
+ * command or event. The data source must connect to the source database, with the executor's privileges and a socket
+ * timeout.
  */
 public final class SpringTransactions implements Transactions {
     private static final System.Logger LOG = System.getLogger(SpringTransactions.class.getName());
