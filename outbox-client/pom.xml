@@ -16,6 +16,8 @@
 
   <properties>
     <module.name>io.tailrace.client</module.name>
+    <!-- The engine and the executor wait for this module. -->
+    <test.forks>2</test.forks>
   </properties>
 
 
