@@ -15,7 +15,8 @@
   <description>Runs command and event handlers. Claim, handler and outcome share one database transaction.</description>
 
   <properties>
-    <test.forks>2</test.forks>
+    <!-- The slowest module before the proofs. Many of its tests wait for leases and rebalances. -->
+    <test.forks>3</test.forks>
     <module.name>io.tailrace.executor</module.name>
   </properties>
 
