@@ -870,7 +870,7 @@
       </build>
     </profile>
 
-    <!-- -Pci, used by .ci/run: adds the crash tests and the tests that start their own servers -->
+    <!-- -Pci, used by .ci/run: adds the crash tests, and tests that start their own servers or wait long -->
     <profile>
       <id>ci</id>
       <properties>

@@ -24,6 +24,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ class ServerRefusalTest {
     Path directory;
 
     @Test
+    @Tag("ci")
     void refusesRestoredReplacedOrMisconfiguredServer(Stack stack) throws Exception {
         Path data = directory.resolve("data");
         Path backup = directory.resolve("backup");
@@ -114,6 +116,7 @@ class ServerRefusalTest {
 
     /** The promoted server has the row of the position's transaction, and not its commit. */
     @Test
+    @Tag("ci")
     void refusesPromotedServerThatLostPublishedCommit(Stack stack) throws Exception {
         Path data = directory.resolve("data");
         try (EmbeddedPostgres server = startServer(data, "logical")) {

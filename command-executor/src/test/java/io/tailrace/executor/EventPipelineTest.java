@@ -44,6 +44,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests role checks, validation, interceptors, upcasting and pausing for event handlers. The test acts as the router. */
@@ -309,6 +310,7 @@ class EventPipelineTest {
     }
 
     @Test
+    @Tag("ci")
     void pausedSubscriptionStaysPausedAcrossRestartUntilResumed(Stack stack) throws Exception {
         try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             stack.execute("SELECT tailrace.pause_events('billing')", "SELECT tailrace.pause_commands('shop.other')");
@@ -337,6 +339,7 @@ class EventPipelineTest {
 
     /** Also checks that events remaining in a topic that is no longer routed are handled. */
     @Test
+    @Tag("ci")
     void changedRoutesAreFollowedWithoutARestart(Stack stack) throws Exception {
         try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             String orders = stack.createTopic("orders", 1);

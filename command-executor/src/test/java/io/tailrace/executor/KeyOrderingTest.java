@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the commands of a key stay in order across failures and rebalances, and that blocked rows use no attempts. */
@@ -145,6 +146,7 @@ class KeyOrderingTest {
     }
 
     @Test
+    @Tag("ci")
     void rebalanceDuringFailuresKeepsOrder(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             List<String> keys = List.of("a", "b", "c", "d");

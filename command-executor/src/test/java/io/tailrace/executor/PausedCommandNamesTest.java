@@ -24,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -85,6 +86,7 @@ class PausedCommandNamesTest {
     }
 
     @Test
+    @Tag("ci")
     void failedPauseWriteDoesNotAffectOtherNames(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("ALTER TABLE tailrace.pause ADD CHECK (name <> 'bill')");

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a slow key does not delay other keys, and that the next partition owner reprocesses only that key's rows. */
@@ -25,6 +26,7 @@ class SlowHandlersTest {
     private static final int OTHER_ROWS = 120;
 
     @Test
+    @Tag("ci")
     void slowKeyDoesNotBlockOthersAndNextOwnerSkipsFinishedRows(Stack stack) throws Exception {
         try (ExecutorFixture shop =
                 ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofSeconds(100)))) {

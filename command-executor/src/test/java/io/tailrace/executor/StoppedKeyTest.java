@@ -14,6 +14,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a dead command with the {@code halt-key} policy stops its ordering key, for any reason of failure. */
@@ -108,6 +109,7 @@ class StoppedKeyTest {
 
     /** The table alone stops the key; the router has received no reply. */
     @Test
+    @Tag("ci")
     void keyStopsWhenExecutorIsKilledBetweenStampAndReply(Stack stack) throws Exception {
         ExecutorConfig all = ExecutorTestConfigs.executor(4).with(DeadLetterPolicy.of(OnDeadLetter.HALT_KEY));
         try (ExecutorFixture shop = ExecutorFixture.open(stack, all)) {

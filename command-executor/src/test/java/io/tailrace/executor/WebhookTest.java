@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests webhook commands against a local receiver that succeeds, is unavailable or rejects requests. */
@@ -44,6 +45,7 @@ class WebhookTest {
     }
 
     @Test
+    @Tag("ci")
     void longReceiverOutageUsesNoAttempts(Stack stack) throws Exception {
         // Five times as many error responses as allowed attempts.
         int refusals = 5 * ExecutorTestConfigs.FAST_RETRY.maxAttempts();

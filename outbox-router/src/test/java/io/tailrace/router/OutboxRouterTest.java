@@ -251,6 +251,7 @@ class OutboxRouterTest {
     }
 
     @Test
+    @Tag("ci")
     void recoversFromLongBrokerOutageWithoutUsingAttempts(Stack stack) throws Exception {
         String ns = stack.namespace();
         OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state);

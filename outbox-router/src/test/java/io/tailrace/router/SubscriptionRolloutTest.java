@@ -14,6 +14,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ class SubscriptionRolloutTest {
     private int written;
 
     @Test
+    @Tag("ci")
     void routersWithDifferentSubscriptionsProcessAllReplies(Stack stack) {
         try (OutboxRouter without = router(stack, "one", List.of())) {
             without.start();

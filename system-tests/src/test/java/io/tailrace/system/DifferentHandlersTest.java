@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests executors that have different handlers and share the commands of one source. */
@@ -21,6 +22,7 @@ class DifferentHandlersTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Test
+    @Tag("ci")
     void eachCommandReachesItsHandlerInKeyOrder(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         List<String> names = List.of("shop.bill", "shop.mail", "shop.unknown", "shop.mail", "shop.bill");

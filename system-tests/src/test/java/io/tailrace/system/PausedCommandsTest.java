@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -25,6 +26,7 @@ class PausedCommandsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @Test
+    @Tag("ci")
     void pausedCommandsRunInOrderAfterResume(Stack stack) throws SQLException {
         TestApplication app = TestApplication.create(stack);
         try (TestPipeline pipeline = TestPipeline.running(stack, settings -> settings)) {

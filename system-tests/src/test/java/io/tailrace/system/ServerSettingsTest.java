@@ -58,6 +58,7 @@ class ServerSettingsTest {
             work_mem = 64""";
 
     @Test
+    @Tag("ci")
     void pipelineWorksWithUnusualDefaults(Stack stack) throws Exception {
         try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             migrate(pipeline.config());

@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +59,7 @@ class SeveralSourcesTest {
     Path directory;
 
     @Test
+    @Tag("ci")
     void failedEngineDoesNotAffectOthersAndRecoversAfterRepair(Stack stack) throws Exception {
         String healthy = stack.database();
         String altered = stack.anotherDatabase("altered");

@@ -294,6 +294,7 @@ class DeadLetterAdminTest {
     }
 
     @Test
+    @Tag("ci")
     void replayRepeatedAfterKillDeliversEachRowOnce() {
         dlq.addEvents(1000, 10);
         try (ChildJvm operator = ChildJvm.of(ReplayProcess.class)
