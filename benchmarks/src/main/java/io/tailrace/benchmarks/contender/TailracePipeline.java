@@ -62,7 +62,7 @@ public final class TailracePipeline implements ContenderPipeline {
         return this;
     }
 
-    /** The router counts a row up to one commit interval before it is committed. */
+    /** The router counts a row up to 200 ms before it is committed. */
     public TailracePipeline withRouter() {
         SimpleMeterRegistry registry = newRegistry();
         parts.add(new OutboxRouter(config(), registry, Clock.systemUTC()));

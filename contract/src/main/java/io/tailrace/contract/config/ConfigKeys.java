@@ -175,7 +175,7 @@ final class ConfigKeys {
             "router.commit-interval",
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(30)),
             Duration.ofMillis(20),
-            "Time between commits.");
+            "Time between commits; longer behind a backlog.");
     static final ConfigKey<Integer> THREADS =
             key("router.threads", ValueType.NUMBER.between(1, 64), 1, "Stream threads.");
     static final ConfigKey<String> STATE_DIRECTORY =

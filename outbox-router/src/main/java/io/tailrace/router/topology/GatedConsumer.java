@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -23,6 +24,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
     private final BooleanSupplier isGatePaused;
     private final Runnable beforeJoining;
     private final RouterOffsetInitializer offsetInitializer;
+    private final CommitPacer commits;
     /** The partitions that Kafka Streams has paused, independently of the gate. */
     private final Set<TopicPartition> pausedByStreams = new HashSet<>();
 
@@ -36,11 +38,13 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             Map<String, Object> settings,
             BooleanSupplier isGatePaused,
             Runnable beforeJoining,
-            RouterOffsetInitializer offsetInitializer) {
+            RouterOffsetInitializer offsetInitializer,
+            CommitPacer commits) {
         super(settings);
         this.isGatePaused = isGatePaused;
         this.beforeJoining = beforeJoining;
         this.offsetInitializer = offsetInitializer;
+        this.commits = commits;
     }
 
     @Override
@@ -49,7 +53,6 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         super.subscribe(topics, new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-
                 offsetInitializer.ensureOffsets(partitions, GatedConsumer.this::commitSync);
                 listener.onPartitionsAssigned(partitions);
             }
@@ -78,7 +81,14 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             super.resume(toResume);
         }
         wasGatePaused = gatePaused;
-        return super.poll(timeout);
+        return commits.poll(timeout, super::poll);
+    }
+
+    /** Commits without transactions, with {@code router.guarantee: at-least-once}. */
+    @Override
+    public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        super.commitSync(offsets);
+        CommitPacer.onCommit();
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Callback;
@@ -60,7 +61,11 @@ record RouterClientSupplier(
     public Consumer<byte[], byte[]> getConsumer(Map<String, Object> settings) {
         Map<String, Object> effective = new HashMap<>(settings);
         KeyPartitions.useAssignor(effective, config, OriginalCountStreamsAssignor.class);
-        return new GatedConsumer(effective, gate::isPaused, failureHandler::beforeJoining, offsetInitializer);
+        // Kafka Streams always sets this.
+        int maxPollRecords = Integer.parseInt(String.valueOf(settings.get(ConsumerConfig.MAX_POLL_RECORDS_CONFIG))
+                .strip());
+        CommitPacer commits = new CommitPacer(config.router().commitInterval(), maxPollRecords, System::nanoTime);
+        return new GatedConsumer(effective, gate::isPaused, failureHandler::beforeJoining, offsetInitializer, commits);
     }
 
     @Override
@@ -106,6 +111,7 @@ record RouterClientSupplier(
         @Override
         public void commitTransaction() {
             failThreadOnTimeout(super::commitTransaction);
+            CommitPacer.onCommit();
         }
 
         /**

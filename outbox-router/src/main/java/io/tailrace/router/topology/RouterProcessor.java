@@ -93,6 +93,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
                         bytes(record.key()),
                         bytes(record.value()),
                         KafkaHeaders.fromKafka(record.headers()))));
+        CommitPacer.onWork(context());
         updateTimer(taskRouter);
     }
 
@@ -101,6 +102,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         timer.cancel();
         timerDueMillis = TaskRouter.NOTHING_DUE;
         taskRouter.tick();
+        CommitPacer.onWork(context());
         updateTimer(taskRouter);
     }
 

@@ -54,7 +54,8 @@ class RouterClientSupplierTest {
                         ClientSettings.consumer(kafka),
                         gatePaused::get,
                         () -> {},
-                        new RouterOffsetInitializer(admin, config))) {
+                        new RouterOffsetInitializer(admin, config),
+                        new CommitPacer(Duration.ofMillis(20), 500, System::nanoTime))) {
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);
             for (int i = 0; i < 5; i++) {

@@ -1,0 +1,85 @@
+package io.tailrace.router.topology;
+
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.streams.processor.api.ProcessingContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks a stream thread to commit when it has caught up with its input. Not thread-safe.
+ *
+ * <p>Kafka Streams commits by the clock, even while records wait. On a busy machine, a short interval then leaves
+ * little time between commits, and the router falls behind. Its own interval is therefore at least {@link
+ * #BACKLOG_INTERVAL}. It polls only when it has processed all records, so the commits are requested from the poll.
+ */
+final class CommitPacer {
+
+    /** The time between commits behind a backlog. */
+    static final Duration BACKLOG_INTERVAL = Duration.ofMillis(200);
+
+    /** How long a commit waits for a fetch that is under way. */
+    private static final Duration FETCH_WAIT = Duration.ofMillis(5);
+
+    /** Kafka Streams does not tell processors and producers which consumer they work for. */
+    private static final ThreadLocal<CommitPacer> OF_THREAD = new ThreadLocal<>();
+
+    private final long intervalNanos;
+    private final int maxPollRecords;
+    private final LongSupplier nanoTime;
+
+    /** The last task that has worked since a commit or a request. Its request commits all tasks of the thread. */
+    private @Nullable ProcessingContext lastTask;
+
+    private long dueNanos;
+    private boolean hasPolledSinceCommit = true;
+    private boolean isCaughtUp = true;
+
+    /** @param interval the minimum time from the end of a commit to the next request */
+    CommitPacer(Duration interval, int maxPollRecords, LongSupplier nanoTime) {
+        this.intervalNanos = interval.toNanos();
+        this.maxPollRecords = maxPollRecords;
+        this.nanoTime = nanoTime;
+        this.dueNanos = nanoTime.getAsLong();
+    }
+
+    /** Reports that a task of the current thread has processed a record or a timer. */
+    static void onWork(ProcessingContext task) {
+        CommitPacer pacer = OF_THREAD.get();
+        if (pacer != null) {
+            pacer.lastTask = task;
+        }
+    }
+
+    /** Reports that the current thread has committed, whether on request or not. */
+    static void onCommit() {
+        CommitPacer pacer = OF_THREAD.get();
+        if (pacer != null) {
+            pacer.lastTask = null;
+            pacer.dueNanos = pacer.nanoTime.getAsLong() + pacer.intervalNanos;
+            pacer.hasPolledSinceCommit = false;
+        }
+    }
+
+    /** Polls, but not beyond the next commit. If that is due, requests it and returns no records. */
+    <K, V> ConsumerRecords<K, V> poll(Duration timeout, Function<Duration, ConsumerRecords<K, V>> consumer) {
+        OF_THREAD.set(this);
+        Duration limit = timeout;
+        if (lastTask != null) {
+            // Consumers round timeouts down to milliseconds.
+            long millisLeft = (dueNanos - nanoTime.getAsLong() + 999_999) / 1_000_000;
+            if (isCaughtUp && millisLeft <= 0) {
+                lastTask.commit();
+                lastTask = null;
+                return ConsumerRecords.empty();
+            }
+            limit = isCaughtUp ? Duration.ofMillis(millisLeft) : FETCH_WAIT;
+        }
+        ConsumerRecords<K, V> records = consumer.apply(limit.compareTo(timeout) < 0 ? limit : timeout);
+        // The first records after a commit were fetched before it, so newer ones would wait for another commit.
+        isCaughtUp = records.isEmpty() || (hasPolledSinceCommit && records.count() < maxPollRecords);
+        hasPolledSinceCommit = true;
+        return records;
+    }
+}

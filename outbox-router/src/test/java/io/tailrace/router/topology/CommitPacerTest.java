@@ -1,0 +1,111 @@
+package io.tailrace.router.topology;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.streams.processor.api.MockProcessorContext;
+import org.junit.jupiter.api.Test;
+
+class CommitPacerTest {
+
+    private static final int FULL = 10;
+
+    private long millis;
+    private final CommitPacer pacer = new CommitPacer(Duration.ofMillis(20), FULL, () -> millis * 1_000_000);
+    private final MockProcessorContext<byte[], byte[]> task = new MockProcessorContext<>();
+    private final List<Long> timeouts = new ArrayList<>();
+
+    @Test
+    void idleThreadRequestsNoCommit() {
+        poll(0);
+        millis += 1_000;
+        poll(0);
+        assertThat(task.committed()).isFalse();
+        assertThat(timeouts).containsExactly(10L, 10L);
+    }
+
+    @Test
+    void rowAfterAPauseIsCommittedWithoutAnotherPoll() {
+        commit();
+        millis += 20;
+        poll(0);
+        poll(1);
+        assertThat(poll(1)).isZero();
+        assertThat(task.committed()).isTrue();
+    }
+
+    @Test
+    void pollEndsWhenTheIntervalHasPassed() {
+        commit();
+        poll(0);
+        poll(1);
+        millis += 17;
+        poll(0);
+        assertThat(task.committed()).isFalse();
+        assertThat(timeouts).endsWith(3L);
+        millis += 3;
+        poll(0);
+        assertThat(task.committed()).isTrue();
+    }
+
+    @Test
+    void backlogIsCommittedAtItsEnd() {
+        for (int i = 0; i < 5; i++) {
+            millis += 100;
+            assertThat(poll(FULL)).isEqualTo(FULL);
+        }
+        poll(FULL - 1);
+        assertThat(task.committed()).isFalse();
+        poll(0);
+        assertThat(task.committed()).isTrue();
+    }
+
+    @Test
+    void rowsThatArrivedDuringACommitJoinTheNext() {
+        commit();
+        poll(1);
+        millis += 50;
+        assertThat(poll(2)).isEqualTo(2);
+        assertThat(task.committed()).isFalse();
+        poll(0);
+        assertThat(task.committed()).isTrue();
+    }
+
+    @Test
+    void workThatKafkaStreamsHasCommittedNeedsNoRequest() {
+        poll(1);
+        CommitPacer.onCommit();
+        millis += 50;
+        poll(0);
+        poll(0);
+        assertThat(task.committed()).isFalse();
+    }
+
+    private void commit() {
+        poll(1);
+        CommitPacer.onCommit();
+    }
+
+    /** Offers records to the thread, which processes those that it gets. Returns their number. */
+    private int poll(int available) {
+        List<ConsumerRecord<String, String>> records =
+                Collections.nCopies(available, new ConsumerRecord<>("raw", 0, 0, "key", "value"));
+        int count = pacer.poll(Duration.ofMillis(10), timeout -> {
+                    timeouts.add(timeout.toMillis());
+                    return new ConsumerRecords<String, String>(
+                            available == 0 ? Map.of() : Map.of(new TopicPartition("raw", 0), records), Map.of());
+                })
+                .count();
+        if (count > 0) {
+            CommitPacer.onWork(task);
+        }
+        return count;
+    }
+}
