@@ -34,9 +34,9 @@ public final class BenchmarkEnvironment implements AutoCloseable {
     public BenchmarkEnvironment(BenchmarkOptions options) {
         this.options = options;
         // Remove the files of deleted topics immediately, not during the next measurement.
-        this.broker = EmbeddedBroker.builder()
-                .setting("log.segment.delete.delay.ms", "0")
-                .start();
+        EmbeddedBroker.Builder builder = EmbeddedBroker.builder().setting("log.segment.delete.delay.ms", "0");
+        options.broker().forEach(builder::setting);
+        this.broker = builder.start();
         this.topics = new BenchmarkTopics(broker.bootstrapServers());
     }
 

@@ -56,6 +56,12 @@ public final class BenchmarkOptions {
     private Map<String, String> peer = new LinkedHashMap<>();
 
     @Option(
+            names = "--broker",
+            paramLabel = "KEY=VALUE",
+            description = "Overrides a broker setting for all contenders. Shown in the report.")
+    private Map<String, String> broker = new LinkedHashMap<>();
+
+    @Option(
             names = "--jfr",
             description = "Directory for flight recordings. Recorded runs are not comparable with others.")
     private @Nullable Path recordings;
@@ -138,6 +144,10 @@ public final class BenchmarkOptions {
         return output == Format.JSON;
     }
 
+    Map<String, String> broker() {
+        return broker;
+    }
+
     Optional<Path> recordings() {
         return Optional.ofNullable(recordings);
     }
@@ -147,7 +157,7 @@ public final class BenchmarkOptions {
         tailrace.put(key, value);
     }
 
-    /** The settings that differ from the defaults, by contender name. */
+    /** The settings that differ from the defaults, by contender name or {@code broker}. */
     public Map<String, Map<String, String>> overrides() {
         Map<String, Map<String, String>> overrides = new TreeMap<>();
         for (Contender contender : Contender.values()) {
@@ -157,6 +167,7 @@ public final class BenchmarkOptions {
                 overrides.put(contender.text(), peer);
             }
         }
+        overrides.put("broker", broker);
         overrides.values().removeIf(Map::isEmpty);
         return overrides;
     }
