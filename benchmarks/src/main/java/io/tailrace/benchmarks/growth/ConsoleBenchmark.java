@@ -3,7 +3,9 @@ package io.tailrace.benchmarks.growth;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Measures the web console with many dead letters and waiting commands, in a child JVM. */
 @Command(
@@ -15,8 +17,17 @@ public final class ConsoleBenchmark implements Callable<Integer> {
     @Mixin
     private final GrowthLauncher launcher = new GrowthLauncher();
 
+    @Option(
+            names = "--consoles",
+            description = "Consoles beside the drain, 1 to 20. More measure the loss more exactly, and need more heap.")
+    private int consoles = 1;
+
     @Override
     public Integer call() throws Exception {
-        return launcher.run("The console shares a JVM with all parts.", List.of(ConsoleTrial.NAME));
+        if (consoles < 1 || consoles > 20) {
+            System.err.println("--consoles must be 1 to 20");
+            return ExitCode.USAGE;
+        }
+        return launcher.run("The console shares a JVM with all parts.", List.of(ConsoleTrial.NAME + consoles));
     }
 }

@@ -13,8 +13,8 @@ import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.time.Clock;
 import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,13 +27,14 @@ final class ConsoleTabs implements AutoCloseable {
 
     private static final Duration WHILE_LOADING = Duration.ofMillis(500);
 
+    private final PausableClock clock = new PausableClock();
     private final Console console;
     private final ConsoleServer server;
 
     record Answer(long nanos, boolean isLoading, boolean hasError) {}
 
     ConsoleTabs(TailraceConfig config) {
-        console = new Console(config, new ConsoleOptions(false, true), Clock.systemUTC());
+        console = new Console(config, new ConsoleOptions(false, true), clock.withZone(ZoneOffset.UTC));
         server = ConsoleServer.start(console, new InetSocketAddress("127.0.0.1", 0), Map.of());
     }
 
@@ -57,13 +58,34 @@ final class ConsoleTabs implements AutoCloseable {
         }
     }
 
+    /** Ages the console's cached results. */
+    void skip(Duration duration) {
+        clock.skip(duration);
+    }
+
+    /**
+     * Keeps the tabs open for the duration, and then pauses the console's clock until the next call.
+     *
+     * @param phase delays the refreshes by this share of the time between two tabs
+     */
+    List<Answer> keepOpenThenPause(List<String> tabs, Duration duration, double phase) {
+        clock.resume();
+        List<Answer> answers = keepOpen(tabs, duration, phase);
+        clock.pause();
+        return answers;
+    }
+
     /** Keeps the tabs open for the duration. Their refreshes are evenly spaced. */
     List<Answer> keepOpen(List<String> tabs, Duration duration) {
+        return keepOpen(tabs, duration, 0);
+    }
+
+    private List<Answer> keepOpen(List<String> tabs, Duration duration, double phase) {
         long start = System.nanoTime();
         long end = start + duration.toNanos();
         List<CompletableFuture<List<Answer>>> answers = new ArrayList<>();
         for (String page : tabs) {
-            long first = start + REFRESH.toNanos() * answers.size() / tabs.size();
+            long first = start + (long) (REFRESH.toNanos() * (answers.size() + phase) / tabs.size());
             answers.add(
                     CompletableFuture.supplyAsync(() -> refresh(page, first, end), tab -> Daemons.start("tab", tab)));
         }

@@ -5,15 +5,12 @@ import io.tailrace.benchmarks.contender.TailracePipeline;
 import io.tailrace.benchmarks.growth.ConsoleTabs.Answer;
 import io.tailrace.benchmarks.harness.RowSql;
 import io.tailrace.console.data.Snapshot;
-import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Statistics;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.operations.command.PendingCommands;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -22,17 +19,14 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Measures the web console's response times, its CPU cost, and how much it slows the execution of a command backlog.
- * The drain's rate varies by more than the console costs, so the cost is also measured directly, as CPU time. The parts
- * are stopped for that, because even the CPU time of idle parts varies by more. Single use.
+ * The parts are stopped while the CPU cost is measured, because even when idle, theirs varies by more. Single use.
  */
 final class ConsoleTrial {
+    /** Followed by the number of consoles. */
     static final String NAME = "CONSOLE";
 
     private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(45);
     private static final int MAX_SAMPLES = 100;
-    private static final int DUE_BACKLOG = 10_000;
-    private static final int BATCH = 250;
-    private static final Duration WARM_UP = Duration.ofSeconds(30);
     private static final Duration WINDOW = Duration.ofSeconds(10);
 
     /** Longer than any result from Kafka is reused. */
@@ -40,10 +34,12 @@ final class ConsoleTrial {
 
     private final GrowthTrial trial;
     private final int divisor;
+    private final int consoles;
     private final StringBuilder report = new StringBuilder();
-    private volatile boolean isFeeding = true;
 
-    ConsoleTrial(GrowthProcess process) {
+    /** @param consoles how many consoles run beside the drain */
+    ConsoleTrial(GrowthProcess process, int consoles) {
+        this.consoles = consoles;
         this.trial = new GrowthTrial(process, "console");
         this.divisor = process.divisor();
     }
@@ -141,50 +137,24 @@ final class ConsoleTrial {
         printAnswers(page, loaded, answers);
     }
 
-    private void measureDrain(TailracePipeline pipeline, ConsoleTabs console, List<String> tabs) throws Exception {
-        FutureTask<Integer> feeder = new FutureTask<>(() -> feed(pipeline));
-        new Thread(feeder, "feeder").start();
-        double[] open = new double[divisor == 1 ? 12 : 2];
-        double[] closed = new double[open.length];
-        List<Answer> answers = new ArrayList<>();
-        ConsoleCpu perCommand;
+    private void measureDrain(TailracePipeline pipeline, ConsoleTabs first, List<String> tabs) throws Exception {
+        List<ConsoleTabs> all = new ArrayList<>(List.of(first));
         try {
-            console.keepOpen(tabs, WARM_UP);
-            ConsoleCpu cpuBefore = cpu();
-            long warm = pipeline.delivered();
-            for (int window = 0; window < 2 * open.length; window++) {
-                // The order closed, open, open, closed cancels a steady drift.
-                boolean isOpen = window % 4 == 1 || window % 4 == 2;
-                long start = System.nanoTime();
-                long before = pipeline.delivered();
-                answers.addAll(console.keepOpen(isOpen ? tabs : List.of(), WINDOW));
-                (isOpen ? open : closed)[window / 2] = (pipeline.delivered() - before) / secondsSince(start);
+            while (all.size() < consoles) {
+                all.add(new ConsoleTabs(trial.config()));
+                load(all.get(all.size() - 1), tabs);
             }
-            perCommand = cpu().minus(cpuBefore).per((pipeline.delivered() - warm) / 1000.0);
+            ConsoleDrain drain = new ConsoleDrain(trial, pipeline, all, tabs);
+            printAnswers("tabs during the drain", "-", drain.run());
+            print("\t%s", drain.summary());
         } finally {
-            isFeeding = false;
+            all.stream().skip(1).forEach(ConsoleTabs::close);
         }
-        trial.await(pipeline, GrowthItem.PROCESSED, feeder.get());
-        printAnswers("10 tabs during the drain", "-", answers);
-        printDrain(open, closed);
-        print("\t%s", ConsoleCpu.heading("CPU ms"));
-        print("%s", perCommand.line("1,000 commands of the drain"));
     }
 
-    /** Keeps a backlog of due commands, so that the executor never waits for the writer. Returns their number. */
-    private int feed(TailracePipeline pipeline) throws SQLException {
-        try (Connection connection = trial.sql.connect()) {
-            int written = 0;
-            while (isFeeding) {
-                if (written - pipeline.delivered() < DUE_BACKLOG / divisor) {
-                    String key = "(n + " + written + ") % 10000 + 10000";
-                    written += SqlRunner.execute(
-                            connection, GrowthItem.insert(GrowthItem.COMMANDS, key, RowSql.PAYLOAD, BATCH));
-                } else {
-                    Wait.millis(20);
-                }
-            }
-            return written;
+    private static void load(ConsoleTabs console, List<String> tabs) {
+        if (!tabs.stream().allMatch(page -> awaitLoaded(console, page))) {
+            throw new IllegalStateException("a console page did not load in " + LOAD_TIMEOUT.toSeconds() + " s");
         }
     }
 
@@ -194,9 +164,7 @@ final class ConsoleTrial {
 
     private void measureFirstLoad(ConsoleTabs console, List<String> tabs) {
         ConsoleCpu before = cpu();
-        if (!tabs.stream().allMatch(page -> awaitLoaded(console, page))) {
-            throw new IllegalStateException("a console page did not load in " + LOAD_TIMEOUT.toSeconds() + " s");
-        }
+        load(console, tabs);
         print("%s", cpu().minus(before).line("first load of 10 tabs, parts stopped"));
     }
 
@@ -266,23 +234,6 @@ final class ConsoleTrial {
                         "SELECT xact_commit + xact_rollback, tup_returned FROM pg_stat_database WHERE datname = 'console'",
                         row -> new long[] {row.getLong(1), row.getLong(2), cpuMillis})
                 .get(0);
-    }
-
-    private void printDrain(double[] open, double[] closed) {
-        int pairs = open.length;
-        double without = Arrays.stream(closed).sum() / pairs;
-        double with = Arrays.stream(open).sum() / pairs;
-        double squares = 0;
-        for (int pair = 0; pair < pairs; pair++) {
-            squares += Math.pow(open[pair] - closed[pair] - (with - without), 2);
-        }
-        print(
-                "\tdrain: %,.0f commands/s without tabs, %,.0f with 10: %+.1f %%, standard error %.1f %% over %d pairs of windows",
-                without,
-                with,
-                100 * (with / without - 1),
-                100 * Math.sqrt(squares / (pairs - 1) / pairs) / without,
-                pairs);
     }
 
     private void printAnswers(String name, String loaded, List<Answer> answers) {

@@ -25,8 +25,9 @@ record GrowthProcess(ServerAddresses servers, long postmaster, int divisor, Path
                 new HeapMonitor());
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             String name = in.readLine();
-            if (ConsoleTrial.NAME.equals(name)) {
-                System.out.println(name + " " + new ConsoleTrial(process).run());
+            if (name != null && name.startsWith(ConsoleTrial.NAME)) {
+                int consoles = Integer.parseInt(name.substring(ConsoleTrial.NAME.length()));
+                System.out.println(name + " " + new ConsoleTrial(process, consoles).run());
                 return;
             }
             // Loads the classes of engine and router.
