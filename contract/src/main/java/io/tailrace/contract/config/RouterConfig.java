@@ -11,7 +11,7 @@ import java.util.Objects;
  * @param routes the routing rules for events
  * @param retry retry policy of events whose rule has none
  * @param guarantee processing guarantee of the Kafka Streams topology
- * @param commitInterval time between commits, at least 200 ms behind a backlog; trades latency against commit overhead
+ * @param commitInterval time between commits, which a backlog extends up to 200 ms; trades latency against overhead
  * @param threads stream threads of this instance
  * @param stateDirectory directory of the state stores; must be persistent for fast restarts
  * @param instanceId static group member id; unique per instance and stable across restarts

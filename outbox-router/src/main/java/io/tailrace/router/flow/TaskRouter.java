@@ -36,7 +36,7 @@ public final class TaskRouter {
 
     private static final long MILLIS_PER_RECORD = 5;
 
-    /** A tick shares the thread with polls and with a commit every 20 ms. */
+    /** A tick shares the thread with polls and commits. */
     private static final int ROWS_PER_TICK = 1_024;
 
     private static final long MILLIS_PER_TICK = 15;

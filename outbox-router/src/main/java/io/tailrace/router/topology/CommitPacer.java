@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Kafka Streams commits by the clock, even while records wait. On a busy machine, a short interval then leaves
  * little time between commits, and the router falls behind. Its own interval is therefore at least {@link
- * #BACKLOG_INTERVAL}. It polls only when it has processed all records, so the commits are requested from the poll.
+ * #BACKLOG_INTERVAL}. It polls only when it has processed all records, so {@link GatedConsumer} requests
+ * the commits. {@link RouterProcessor} reports the work, and the client that commits reports that.
  */
 final class CommitPacer {
 
@@ -52,6 +53,14 @@ final class CommitPacer {
         }
     }
 
+    /** Forgets a task of the current thread that is closed. As a standby, it would throw at a request. */
+    static void onClose() {
+        CommitPacer pacer = OF_THREAD.get();
+        if (pacer != null) {
+            pacer.lastTask = null;
+        }
+    }
+
     /** Reports that the current thread has committed, whether on request or not. */
     static void onCommit() {
         CommitPacer pacer = OF_THREAD.get();
@@ -66,12 +75,16 @@ final class CommitPacer {
     <K, V> ConsumerRecords<K, V> poll(Duration timeout, Function<Duration, ConsumerRecords<K, V>> consumer) {
         OF_THREAD.set(this);
         Duration limit = timeout;
-        if (lastTask != null) {
+        // Kafka Streams keeps longer intervals itself.
+        if (lastTask != null && intervalNanos < BACKLOG_INTERVAL.toNanos()) {
             // Consumers round timeouts down to milliseconds.
             long millisLeft = (dueNanos - nanoTime.getAsLong() + 999_999) / 1_000_000;
             if (isCaughtUp && millisLeft <= 0) {
                 lastTask.commit();
                 lastTask = null;
+                // No commit follows during a rebalance, which ends only if the thread polls.
+                dueNanos = nanoTime.getAsLong() + intervalNanos;
+                isCaughtUp = false;
                 return ConsumerRecords.empty();
             }
             limit = isCaughtUp ? Duration.ofMillis(millisLeft) : FETCH_WAIT;

@@ -84,7 +84,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         return commits.poll(timeout, super::poll);
     }
 
-    /** Commits without transactions, with {@code router.guarantee: at-least-once}. */
+    /** Kafka Streams commits through this method when it uses no transactions. */
     @Override
     public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets) {
         super.commitSync(offsets);

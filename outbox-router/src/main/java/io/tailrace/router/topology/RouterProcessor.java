@@ -69,6 +69,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
 
     @Override
     public void close() {
+        CommitPacer.onClose();
         TaskLaneMetrics taskMetrics = laneMetrics;
         if (taskMetrics != null) {
             dependencies.metrics().unregisterTask(taskMetrics);

@@ -18,7 +18,7 @@ class CommitPacerTest {
     private static final int FULL = 10;
 
     private long millis;
-    private final CommitPacer pacer = new CommitPacer(Duration.ofMillis(20), FULL, () -> millis * 1_000_000);
+    private CommitPacer pacer = pacer(20);
     private final MockProcessorContext<byte[], byte[]> task = new MockProcessorContext<>();
     private final List<Long> timeouts = new ArrayList<>();
 
@@ -86,6 +86,38 @@ class CommitPacerTest {
         poll(0);
         poll(0);
         assertThat(task.committed()).isFalse();
+    }
+
+    @Test
+    void threadPollsBetweenRequestsThatKafkaStreamsIgnores() {
+        poll(1);
+        for (int i = 0; i < 10; i++) {
+            millis += 50;
+            poll(0);
+            CommitPacer.onWork(task);
+        }
+        assertThat(timeouts).hasSize(1 + 5);
+    }
+
+    @Test
+    void closedTaskGetsNoRequest() {
+        poll(1);
+        CommitPacer.onClose();
+        poll(0);
+        assertThat(task.committed()).isFalse();
+    }
+
+    @Test
+    void longIntervalIsLeftToKafkaStreams() {
+        pacer = pacer(200);
+        poll(1);
+        millis += 1_000;
+        poll(0);
+        assertThat(task.committed()).isFalse();
+    }
+
+    private CommitPacer pacer(long intervalMillis) {
+        return new CommitPacer(Duration.ofMillis(intervalMillis), FULL, () -> millis * 1_000_000);
     }
 
     private void commit() {
