@@ -64,7 +64,7 @@ final class ConsoleDrain {
             // Spreads the consoles' rare table scans evenly, so that the windows get their share.
             Duration step = Snapshot.Pace.TABLE_SCAN.max().dividedBy(consoles.size());
             for (int i = 0; i < consoles.size(); i++) {
-                consoles.get(i).skip(step.multipliedBy(i));
+                consoles.get(i).skip(step.multipliedBy(2L * i + 1).dividedBy(2));
             }
             keepOpen(WARM_UP.dividedBy(divisor));
             for (int window = 0; window < 2 * open.length; window++) {
@@ -91,7 +91,8 @@ final class ConsoleDrain {
     private List<Answer> keepOpen(Duration duration) {
         List<CompletableFuture<List<Answer>>> answers = new ArrayList<>();
         for (ConsoleTabs console : consoles) {
-            double phase = (double) answers.size() / consoles.size();
+            // The golden ratio spreads pages and instants evenly for any number of consoles.
+            double phase = answers.size() * 0.618;
             answers.add(CompletableFuture.supplyAsync(
                     () -> console.keepOpenThenPause(tabs, duration, phase), task -> Daemons.start("tabs", task)));
         }

@@ -66,12 +66,14 @@ final class ConsoleTabs implements AutoCloseable {
     /**
      * Keeps the tabs open for the duration, and then pauses the console's clock until the next call.
      *
-     * @param phase delays the refreshes by this share of the time between two tabs
+     * @param phase delays the refreshes by this share of their period
      */
     List<Answer> keepOpenThenPause(List<String> tabs, Duration duration, double phase) {
         clock.resume();
         List<Answer> answers = keepOpen(tabs, duration, phase);
         clock.pause();
+        // Each refresh comes a little later than the one before. The next call's first must not find a current result.
+        clock.skip(Duration.ofSeconds(1));
         return answers;
     }
 
@@ -85,7 +87,7 @@ final class ConsoleTabs implements AutoCloseable {
         long end = start + duration.toNanos();
         List<CompletableFuture<List<Answer>>> answers = new ArrayList<>();
         for (String page : tabs) {
-            long first = start + (long) (REFRESH.toNanos() * (answers.size() + phase) / tabs.size());
+            long first = start + (long) (REFRESH.toNanos() * (((double) answers.size() / tabs.size() + phase) % 1));
             answers.add(
                     CompletableFuture.supplyAsync(() -> refresh(page, first, end), tab -> Daemons.start("tab", tab)));
         }
