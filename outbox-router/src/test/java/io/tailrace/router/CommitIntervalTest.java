@@ -31,7 +31,8 @@ class CommitIntervalTest {
         String destination = stack.createTopic("events.sales", 1);
         List<Long> routedAt = new ArrayList<>();
         try (OutboxRouter router = TestRouters.router(stack.namespace(), stack.bootstrapServers(), state);
-                RouterInputWriter raw = RouterInputWriter.nonTransactional(stack.bootstrapServers(), stack.namespace());
+                RouterInputWriter raw =
+                        RouterInputWriter.nonTransactional(stack.bootstrapServers(), stack.namespace());
                 TopicScan routed = new TopicScan(stack.bootstrapServers(), List.of(destination))) {
             router.start();
             await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {

@@ -160,8 +160,8 @@ public final class BenchmarkOptions {
     /** The settings that differ from the defaults, by contender name or {@code broker}. */
     public Map<String, Map<String, String>> overrides() {
         Map<String, Map<String, String>> overrides = new TreeMap<>();
-        for (Contender contender : Contender.values()) {
-            if (contender.isTailrace()) {
+        for (Contender contender : chosen) {
+            if (contender.isTailrace() || contender == Contender.LIMIT_TWO_HOPS) {
                 overrides.put(contender.text(), tailrace);
             } else if (contender == Contender.PEER_EVENTROUTER || contender.runsCommands()) {
                 overrides.put(contender.text(), peer);
