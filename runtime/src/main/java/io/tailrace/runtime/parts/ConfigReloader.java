@@ -40,6 +40,8 @@ public final class ConfigReloader implements AutoCloseable {
     /** The delay between the two reads of a requested reload. */
     private static final Duration REREAD_DELAY = Duration.ofMillis(300);
 
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
     private final ContentReader file;
     private final Function<String, TailraceConfig> parser;
     private final Consumer<RouterConfig> listener;
@@ -85,10 +87,16 @@ public final class ConfigReloader implements AutoCloseable {
         reloadRequests.release();
     }
 
+    /** Waits briefly for a reload that is under way. */
     @Override
     public void close() {
         closed.countDown();
         thread.interrupt();
+        try {
+            thread.join(CLOSE_TIMEOUT.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private void run() {
