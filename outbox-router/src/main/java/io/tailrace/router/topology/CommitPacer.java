@@ -11,9 +11,11 @@ import org.jspecify.annotations.Nullable;
  * Asks a stream thread to commit when it has caught up with its input. Not thread-safe.
  *
  * <p>Kafka Streams commits by the clock, even while records wait. On a busy machine, a short interval then leaves
- * little time between commits, and the router falls behind. Its own interval is therefore at least {@link
- * #BACKLOG_INTERVAL}. It polls only when it has processed all records, so {@link GatedConsumer} requests
- * the commits. {@link RouterProcessor} reports the work, and the client that commits reports that.
+ * little time between commits, and the router falls behind. Kafka Streams therefore gets an interval of at least
+ * {@link #BACKLOG_INTERVAL}, and this class requests the earlier commits.
+ *
+ * <p>{@link GatedConsumer} polls through this class, because Kafka Streams polls only when it has processed all records.
+ * {@link RouterProcessor} reports the work, and the producer or consumer reports each commit.
  */
 final class CommitPacer {
 

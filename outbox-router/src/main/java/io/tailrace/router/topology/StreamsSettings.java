@@ -55,6 +55,7 @@ final class StreamsSettings {
 
     static Properties of(TailraceConfig config) {
         RouterConfig router = config.router();
+        long commitMillis = Math.max(router.commitInterval().toMillis(), CommitPacer.BACKLOG_INTERVAL.toMillis());
         Properties settings = new Properties();
         settings.putAll(ClientSettings.admin(config.kafka()));
         settings.putAll(Map.of(
@@ -63,7 +64,7 @@ final class StreamsSettings {
                 StreamsConfig.PROCESSING_GUARANTEE_CONFIG,
                 guarantee(router.guarantee()),
                 StreamsConfig.COMMIT_INTERVAL_MS_CONFIG,
-                Math.max(router.commitInterval().toMillis(), CommitPacer.BACKLOG_INTERVAL.toMillis()),
+                commitMillis,
                 StreamsConfig.POLL_MS_CONFIG,
                 POLL_MILLIS,
                 StreamsConfig.NUM_STREAM_THREADS_CONFIG,
