@@ -55,31 +55,20 @@ final class StreamsSettings {
 
     static Properties of(TailraceConfig config) {
         RouterConfig router = config.router();
-        long commitMillis = Math.max(router.commitInterval().toMillis(), CommitPacer.BACKLOG_INTERVAL.toMillis());
         Properties settings = new Properties();
         settings.putAll(ClientSettings.admin(config.kafka()));
         settings.putAll(Map.of(
-                StreamsConfig.APPLICATION_ID_CONFIG,
-                config.namespace().routerApplicationId(),
-                StreamsConfig.PROCESSING_GUARANTEE_CONFIG,
-                guarantee(router.guarantee()),
-                StreamsConfig.COMMIT_INTERVAL_MS_CONFIG,
-                commitMillis,
-                StreamsConfig.POLL_MS_CONFIG,
-                POLL_MILLIS,
-                StreamsConfig.NUM_STREAM_THREADS_CONFIG,
-                router.threads(),
-                StreamsConfig.STATE_DIR_CONFIG,
-                router.stateDirectory().toString(),
-                StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG,
-                0L,
-                StreamsConfig.ROCKSDB_CONFIG_SETTER_CLASS_CONFIG,
-                BoundedRocksDbConfig.class,
-                StreamsConfig.REPLICATION_FACTOR_CONFIG,
-                config.topics().replication(),
+                StreamsConfig.APPLICATION_ID_CONFIG, config.namespace().routerApplicationId(),
+                StreamsConfig.PROCESSING_GUARANTEE_CONFIG, guarantee(router.guarantee()),
+                StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, commitMillis(router),
+                StreamsConfig.POLL_MS_CONFIG, POLL_MILLIS,
+                StreamsConfig.NUM_STREAM_THREADS_CONFIG, router.threads(),
+                StreamsConfig.STATE_DIR_CONFIG, router.stateDirectory().toString(),
+                StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0L,
+                StreamsConfig.ROCKSDB_CONFIG_SETTER_CLASS_CONFIG, BoundedRocksDbConfig.class,
+                StreamsConfig.REPLICATION_FACTOR_CONFIG, config.topics().replication(),
                 // Order across topics is not relied on, so no topic waits for another.
-                StreamsConfig.MAX_TASK_IDLE_MS_CONFIG,
-                -1L));
+                StreamsConfig.MAX_TASK_IDLE_MS_CONFIG, -1L));
         configureConsumer(settings, config);
         configureProducer(settings, config.topics().maxRequestBytes());
         settings.put(
@@ -120,6 +109,10 @@ final class StreamsSettings {
         settings.put(
                 StreamsConfig.producerPrefix(ProducerConfig.BUFFER_MEMORY_CONFIG),
                 Math.max(MIN_BUFFER_BYTES, 2L * maxRequestBytes));
+    }
+
+    private static long commitMillis(RouterConfig router) {
+        return Math.max(router.commitInterval().toMillis(), CommitPacer.BACKLOG_INTERVAL.toMillis());
     }
 
     private static int lingerMillis(Guarantee guarantee) {
