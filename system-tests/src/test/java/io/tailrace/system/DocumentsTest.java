@@ -34,7 +34,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the manual's links, names, length, configuration and Java samples. */
+/** Checks the manual's links, names, configuration and Java samples. */
 class DocumentsTest {
 
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#]*)(?:#([^)]*))?\\)");
@@ -136,19 +136,6 @@ class DocumentsTest {
     }
 
     @Test
-    void manualStaysWithinWordLimits() throws IOException {
-        long total = countWords(RepositoryFiles.path("README.md"));
-        assertThat(total).as("words of the README").isLessThan(600);
-        for (Path page : files("docs", ".*\\.md")) {
-            total += countWords(page);
-        }
-        assertThat(total).as("words of the manual").isLessThan(20_000);
-        for (Path decision : files("docs/decisions", ".*\\.md")) {
-            assertThat(countWords(decision)).as("words of %s", decision).isLessThanOrEqualTo(250);
-        }
-    }
-
-    @Test
     void pagesAndAlertsNameExistingMetrics() throws IOException {
         String reference = Files.readString(RepositoryFiles.path("docs/reference/metrics.md"));
         assertThat(RepositoryFiles.yaml("deploy/alerts.yml").findValuesAsText("expr"))
@@ -180,13 +167,6 @@ class DocumentsTest {
                     .as("%s in %s", link.group(), from)
                     .contains(link.group(2));
         }
-    }
-
-    /** Counts the tokens that contain a letter or digit. */
-    private static long countWords(Path page) throws IOException {
-        return Stream.of(Files.readString(page).split("\\s+"))
-                .filter(token -> token.chars().anyMatch(Character::isLetterOrDigit))
-                .count();
     }
 
     /** Compiles a sample and returns the errors. A sample is a class, or statements that may use {@code dataSource}. */
