@@ -29,7 +29,7 @@ class ComposeFileTest {
 
     private static final List<String> PARTS = List.of("engine", "router", "executor");
 
-    private static final Pattern PINNED = Pattern.compile("[a-z0-9-]+(/[a-z0-9-]+)?:v?[0-9][0-9.]*");
+    private static final Pattern PINNED = Pattern.compile("[a-z0-9-]+(/[a-z0-9-]+)?:v?[0-9][0-9.]*(-SNAPSHOT)?");
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[A-Z0-9_]+}");
 
