@@ -15,6 +15,7 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tailrace's Kafka producer, which commits a transaction only after Kafka has answered for all its records.
@@ -22,6 +23,10 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * <p>Kafka's own producer does not ensure that. Its network thread first looks for unsent records, and then for a
  * commit request. If it is descheduled in between, it commits without the records that were added meanwhile, and
  * reports success.
+ *
+ * <p>A producer that has dropped records, by an abort or {@link #onRecordsDropped}, fails every later flush and begins
+ * no transaction. Its caller may have gone on in memory as if they were written, so it must start again from its last
+ * commit, with a new producer.
  */
 public class ByteProducer extends KafkaProducer<byte[], byte[]> {
 
@@ -34,12 +39,48 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
     private final ExecutorService flusher = new ThreadPoolExecutor(
             0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Daemons.thread("kafka-flush", task));
 
+    /** Why records were dropped; null if none were. */
+    private volatile @Nullable Exception dropCause;
+
     protected ByteProducer(Map<String, Object> settings) {
         super(settings, new ByteArraySerializer(), new ByteArraySerializer());
         Object maxBlock = settings.getOrDefault(
                 ProducerConfig.MAX_BLOCK_MS_CONFIG,
                 ProducerConfig.configDef().defaultValues().get(ProducerConfig.MAX_BLOCK_MS_CONFIG));
         this.maxBlockMillis = Long.parseLong(String.valueOf(maxBlock).strip());
+    }
+
+    @Override
+    public void beginTransaction() {
+        requireNothingDropped();
+        super.beginTransaction();
+    }
+
+    @Override
+    public void flush() {
+        super.flush();
+        requireNothingDropped();
+    }
+
+    @Override
+    public void abortTransaction() {
+        // First, because the broker also aborts the transaction if this call fails.
+        onRecordsDropped(new KafkaException("a transaction was aborted"));
+        super.abortTransaction();
+    }
+
+    /** Reports that records which were handed to this producer will never be visible. Callable from any thread. */
+    protected final void onRecordsDropped(Exception cause) {
+        if (dropCause == null) {
+            dropCause = cause;
+        }
+    }
+
+    private void requireNothingDropped() {
+        Exception cause = dropCause;
+        if (cause != null) {
+            throw new KafkaException("work since the last commit must be repeated: " + cause.getMessage(), cause);
+        }
     }
 
     /** The flush and the commit each wait for at most {@code max.block.ms}. */

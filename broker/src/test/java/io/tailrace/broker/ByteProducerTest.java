@@ -72,6 +72,19 @@ class ByteProducerTest {
         }
     }
 
+    @Test
+    void producerThatHasAbortedNeitherFlushesNorBegins(Stack stack) throws Exception {
+        String topic = stack.createTopic("rows", 1);
+        try (KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 60_000)) {
+            producer.send(record(topic, "first")).get();
+            producer.abortTransaction();
+
+            assertThatThrownBy(producer::flush).hasMessageContaining("a transaction was aborted");
+            assertThatThrownBy(producer::beginTransaction).hasMessageContaining("a transaction was aborted");
+            assertThat(stack.reader().read(topic)).isEmpty();
+        }
+    }
+
     private static KafkaProducer<byte[], byte[]> inTransaction(Stack stack, String topic, int maxBlockMillis) {
         KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(Map.of(
                 ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, stack.bootstrapServers(),

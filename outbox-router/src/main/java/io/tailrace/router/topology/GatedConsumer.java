@@ -12,6 +12,8 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.streams.errors.StreamsException;
+import org.apache.kafka.streams.errors.TaskMigratedException;
 
 /**
  * A stream thread's Kafka consumer, which returns no records while the router is paused for an outage.
@@ -59,7 +61,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
 
             @Override
             public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-                listener.onPartitionsRevoked(partitions);
+                revokeOrLoseAll(listener, partitions);
             }
 
             @Override
@@ -67,6 +69,20 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
                 listener.onPartitionsLost(partitions);
             }
         });
+    }
+
+    /**
+     * Discards all tasks if the commit before a handover fails. Kafka Streams would close a task without offsets as if it
+     * had committed, and keep its stores, although its timers have deleted rows whose output is aborted.
+     */
+    private static void revokeOrLoseAll(ConsumerRebalanceListener streams, Collection<TopicPartition> partitions) {
+        try {
+            streams.onPartitionsRevoked(partitions);
+        } catch (RuntimeException e) {
+            streams.onPartitionsLost(partitions);
+            // The thread must either rejoin, which resets its positions, or end.
+            throw e instanceof TaskMigratedException ? e : new StreamsException("failed to hand over partitions", e);
+        }
     }
 
     @Override

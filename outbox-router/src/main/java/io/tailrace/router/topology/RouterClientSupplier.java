@@ -21,6 +21,7 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.streams.KafkaClientSupplier;
 import org.apache.kafka.streams.processor.internals.StreamsPartitionAssignor;
@@ -82,12 +83,17 @@ record RouterClientSupplier(
     /**
      * A producer that avoids added partitions, journals committed offsets and reports send failures before they end the
      * stream thread.
+     *
+     * <p>All tasks of a thread share one producer, so a failure concerns them all. Kafka Streams answers a retriable
+     * error by rebuilding only some tasks, and the others would go on as if their records were written. This producer
+     * therefore reports no error as retriable.
      */
     static final class RouterProducer extends ByteProducer {
 
         private final RejectionTracker.ProducerTracker tracker;
         private final KeyPartitions partitions;
         private final OffsetJournal journal;
+        private final boolean isTransactional;
 
         RouterProducer(
                 Map<String, Object> settings,
@@ -98,6 +104,7 @@ record RouterClientSupplier(
             this.tracker = tracker;
             this.partitions = partitions;
             this.journal = journal;
+            this.isTransactional = settings.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG) != null;
         }
 
         @Override
@@ -132,8 +139,16 @@ record RouterClientSupplier(
             return super.send(partitions.assign(VerbatimRecords.unwrap(record), this), (metadata, error) -> {
                 if (error != null) {
                     tracker.onSendFailure(record, error);
+                    // In a transaction, Kafka's producer itself refuses to commit after a failed send.
+                    if (!isTransactional) {
+                        onRecordsDropped(error);
+                    }
                 }
-                callback.onCompletion(metadata, error);
+                callback.onCompletion(
+                        metadata,
+                        error instanceof RetriableException
+                                ? new KafkaException("Kafka did not acknowledge a record for " + record.topic(), error)
+                                : error);
             });
         }
     }

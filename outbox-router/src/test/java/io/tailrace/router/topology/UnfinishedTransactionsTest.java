@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -49,6 +50,27 @@ class UnfinishedTransactionsTest {
                 monitor.check(admin);
                 return monitor.problem().isEmpty();
             });
+        }
+    }
+
+    /** Kafka Streams reports one failed send to one task, and commits the offsets of the others after a flush. */
+    @Test
+    void sendThatTimesOutWithoutTransactionsIsNotRetriableAndFailsEveryFlush(Stack stack) {
+        Map<String, Object> settings = ClientSettings.producer(config(stack).kafka());
+        settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 1);
+        try (Admin admin = stack.admin();
+                Producer<byte[], byte[]> producer = new RouterClientSupplier.RouterProducer(
+                        settings,
+                        new RejectionTracker(() -> 0).newProducerTracker(),
+                        new KeyPartitions(config(stack)),
+                        new RouterOffsetInitializer(admin, config(stack)).journal())) {
+            CompletableFuture<Exception> failure = new CompletableFuture<>();
+            var unused = producer.send(
+                    new ProducerRecord<>("missing", 0, null, new byte[1]), (sent, error) -> failure.complete(error));
+
+            assertThat(failure.join()).isExactlyInstanceOf(KafkaException.class);
+            assertThatThrownBy(producer::flush).hasCauseInstanceOf(TimeoutException.class);
+            assertThatThrownBy(producer::flush).hasCauseInstanceOf(TimeoutException.class);
         }
     }
 
