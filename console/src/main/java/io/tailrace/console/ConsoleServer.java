@@ -12,12 +12,10 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
@@ -29,8 +27,8 @@ public final class ConsoleServer implements AutoCloseable {
     private static final int MAX_FORM_BYTES = 64 << 10;
     private static final Pattern LOCAL_HOST =
             Pattern.compile("(?i)(localhost|127(\\.\\d{1,3}){3}|\\[(::|(0:){7})1])(:\\d+)?");
-    private static final Set<String> PROXY_HEADERS =
-            Set.of("forwarded", "x-forwarded-for", "x-forwarded-host", "x-real-ip");
+    private static final Pattern PROXY_HEADER = Pattern.compile(
+            "via|forwarded|x-forwarded-.*|x-real-ip|x-original-.*|x-envoy-.*|.*-(client|connecting)-ip");
 
     private final Console console;
     private final HttpServer server;
@@ -99,7 +97,7 @@ public final class ConsoleServer implements AutoCloseable {
         Map<String, String> headers = new HashMap<>();
         exchange.getRequestHeaders()
                 .forEach((name, values) -> headers.put(name.toLowerCase(Locale.ROOT), String.join("; ", values)));
-        if (users.isEmpty() && !isLocal(headers)) {
+        if (users.isEmpty() && !isLocal(exchange.getProtocol(), headers)) {
             return Response.text(403, "Open the console as localhost and without a proxy, or set console.users.");
         }
         Optional<String> user =
@@ -124,10 +122,14 @@ public final class ConsoleServer implements AutoCloseable {
         }
     }
 
-    /** A foreign site can make its own name resolve to this machine, so the name in the request counts. */
-    private static boolean isLocal(Map<String, String> headers) {
+    /**
+     * A foreign site can make its own name resolve to this machine, so the name in the request counts. No browser speaks
+     * HTTP/1.0, but a bare {@code proxy_pass} of nginx may, and leaves no other trace.
+     */
+    private static boolean isLocal(String protocol, Map<String, String> headers) {
         return LOCAL_HOST.matcher(headers.getOrDefault("host", "")).matches()
-                && Collections.disjoint(headers.keySet(), PROXY_HEADERS);
+                && !protocol.equalsIgnoreCase("HTTP/1.0")
+                && headers.keySet().stream().noneMatch(PROXY_HEADER.asMatchPredicate());
     }
 
     private Optional<String> login(String authorization) {

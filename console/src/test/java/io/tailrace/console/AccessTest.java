@@ -34,6 +34,10 @@ class AccessTest {
             assertThat(send(server, "GET /x", "Host: localhost.example.org")).startsWith("403");
             assertThat(send(server, "GET /x", LOCAL, "X-Forwarded-For: 192.0.2.1"))
                     .startsWith("403");
+            assertThat(send(server, "GET /x", LOCAL, "Via: 1.1 proxy")).startsWith("403");
+            assertThat(send(server, "GET /x", LOCAL, "X-Forwarded-Proto: https"))
+                    .startsWith("403");
+            assertThat(sendAs("HTTP/1.0", server, "GET /x", LOCAL)).startsWith("403");
             assertThat(send(server, "POST /x?" + TOKEN, LOCAL, "Cookie: " + TOKEN))
                     .startsWith("403")
                     .contains("console.read-only");
@@ -84,9 +88,15 @@ class AccessTest {
 
     /** Uses a socket, because the JDK's client does not let callers set the Host header. */
     private static String send(ConsoleServer server, String line, String... headers) throws IOException {
+        return sendAs("HTTP/1.1", server, line, headers);
+    }
+
+    private static String sendAs(String protocol, ConsoleServer server, String line, String... headers)
+            throws IOException {
         try (Socket socket = new Socket(LOOPBACK.getAddress(), server.port())) {
             socket.getOutputStream()
-                    .write((line + " HTTP/1.1\r\nConnection: close\r\n" + String.join("\r\n", headers) + "\r\n\r\n")
+                    .write((line + " " + protocol + "\r\nConnection: close\r\n" + String.join("\r\n", headers)
+                                    + "\r\n\r\n")
                             .getBytes(StandardCharsets.UTF_8));
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
                     .substring("HTTP/1.1 ".length());
