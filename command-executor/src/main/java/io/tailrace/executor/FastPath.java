@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ManagedConnection;
@@ -199,7 +200,8 @@ public final class FastPath implements AutoCloseable {
                 .isPresent();
         ChannelHandlers handlers = runner.channel().handlers();
         boolean hasHandler = handlers.find(event.content()).isPresent()
-                && !subscription.missing().switchedOff().containsKey(eventName);
+                && NamePattern.best(subscription.missing().switchedOff().keySet(), eventName)
+                        .isEmpty();
         if (!subscribed || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
         }

@@ -23,7 +23,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +34,25 @@ import org.junit.jupiter.api.Test;
 class PausedCommandNamesTest {
 
     private static final String COUNT_PAUSED = "SELECT count(*) FROM tailrace.internal_command WHERE hold = 'ship'";
+
+    @Test
+    void patternPausesMatchingNamesUntilItIsResumed(Stack stack) throws Exception {
+        String countPaused = "SELECT count(*) FROM tailrace.internal_command WHERE hold = 'sh*'";
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            stack.execute("SELECT tailrace.pause_commands('sh*')");
+            shop.executor(EffectHandlers.succeeding("ship"), EffectHandlers.succeeding("bill"));
+            UUID paused = shop.sendDue("ship", "o-1");
+            shop.awaitStatus(shop.sendDue("bill", "o-2"), "COMPLETED");
+            shop.awaitAllCommitted();
+            assertThat(shop.effects(paused)).isZero();
+            shop.awaitCount(countPaused, 1);
+
+            stack.execute("SELECT tailrace.resume_commands('sh*')");
+            shop.awaitCount(countPaused, 0);
+            dispatch(shop, paused);
+            assertThat(shop.awaitStatus(paused, "COMPLETED")).containsEntry("attempts", "0");
+        }
+    }
 
     @Test
     void pauseSurvivesRestartAndResumeKeepsOrder(Stack stack) throws Exception {
@@ -301,7 +319,7 @@ class PausedCommandNamesTest {
         assertThat(shop.repliesTo(id, 1).get(0))
                 .containsEntry("tailrace-kind", "failed")
                 .containsEntry("tailrace-attempt", "0");
-        Map<String, @Nullable String> row = shop.row(id);
+        var row = shop.row(id);
         assertThat(row)
                 .containsEntry("status", "PENDING")
                 .containsEntry("attempts", "0")
@@ -310,7 +328,7 @@ class PausedCommandNamesTest {
 
     /** Redelivers the row as its lane would. */
     private static void dispatch(ExecutorFixture shop, UUID id) throws SQLException {
-        Map<String, @Nullable String> row = shop.row(id);
+        var row = shop.row(id);
         long place = Long.parseLong(Objects.requireNonNull(row.get("place")));
         shop.redeliver(
                 id,

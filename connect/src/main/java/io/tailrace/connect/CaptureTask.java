@@ -4,6 +4,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.config.IneffectiveSettings;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
@@ -17,17 +18,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The Kafka Connect task that runs a {@link CdcEngine} and returns its transactions from {@link #poll}. The engine
  * retries database outages; a refusal fails the task. Connect calls all methods on the task's thread.
  */
 public final class CaptureTask extends SourceTask {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CaptureTask.class);
 
     /** Connect can pause or stop a task only between polls. */
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
@@ -65,6 +71,7 @@ public final class CaptureTask extends SourceTask {
         // An engine that cannot stop fails its task. It must not end the worker.
         EngineHooks hooks = new EngineHooks(
                 () -> {}, BatchListener.NONE, Optional.of(new TaskProducer(producer, config.kafka(), handover)));
+        IneffectiveSettings.find(config, Set.of()).forEach(warning -> LOG.warn("The setting {}", warning));
         CdcEngine engine = new CdcEngine(config, metrics, Clock.systemUTC(), hooks);
         if (config.http().enabled()) {
             monitoring = new TaskMonitoring(config.http(), metrics::scrape, engine);

@@ -13,6 +13,7 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.config.InvalidConfigException;
+import io.tailrace.runtime.config.SettingWarnings;
 import io.tailrace.runtime.config.TextFile;
 import io.tailrace.runtime.parts.ConfigReloader;
 import io.tailrace.runtime.parts.PartType;
@@ -50,6 +51,7 @@ public final class Tailrace implements AutoCloseable {
         config = settings.config;
         settings.parts.forEach(part -> PartLibraries.require(part, Tailrace.class.getClassLoader()));
         ReloadingCredentials.allowConfiguredOAuth(config.kafka());
+        SettingWarnings.log(config, settings.handlers.names());
         meters.add(settings.registry);
         try {
             List<Part> created = settings.parts.stream()

@@ -1,5 +1,6 @@
 package io.tailrace.testing;
 
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
@@ -34,7 +35,7 @@ final class Rows {
     private static final String DUE = """
             SELECT %s FROM %s c
             WHERE status = 'PENDING' AND hold IS NULL AND greatest(run_at, not_before) <= coalesce(?, pg_catalog.clock_timestamp())
-                AND NOT EXISTS (SELECT FROM %s p WHERE p.subscription = 'commands' AND p.name = c.command_name)
+                AND NOT EXISTS (SELECT FROM %s p WHERE p.subscription = 'commands' AND %s)
             ORDER BY due_at, created_at, id""";
 
     private static final String SHIFT_DUE_TIMES = """
@@ -80,7 +81,8 @@ final class Rows {
 
     /** @param by the latest due time to include; null for the database's current time */
     List<Due> findDue(Connection connection, @Nullable Instant by) throws SQLException {
-        String sql = DUE.formatted(DUE_COLUMNS, commands, names.qualified("pause"));
+        String sql = DUE.formatted(
+                DUE_COLUMNS, commands, names.qualified("pause"), NamePattern.sqlMatches("p.name", "c.command_name"));
         return list(connection, sql, Rows::readDueCommand, by == null ? null : by.atOffset(ZoneOffset.UTC));
     }
 

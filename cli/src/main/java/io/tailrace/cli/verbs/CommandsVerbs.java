@@ -58,7 +58,7 @@ public final class CommandsVerbs extends Verb.Group {
             footer = {"  tailrace commands count --name 'billing.*'"})
     static final class CountVerb extends Verb.OnOneSource {
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a prefix such as billing.*")
+        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a pattern such as billing.*")
         private @Nullable String name;
 
         @Override
@@ -118,7 +118,7 @@ public final class CommandsVerbs extends Verb.Group {
         @Option(names = "--status", paramLabel = "<status>", description = "pending, completed, dead or cancelled.")
         private @Nullable Status status;
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a prefix such as billing.*")
+        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a pattern such as billing.*")
         private @Nullable String name;
 
         @Option(names = "--key", paramLabel = "<key>", description = "Only this ordering key.")
@@ -321,7 +321,7 @@ public final class CommandsVerbs extends Verb.Group {
                 description = "Minimum time since the command finished, such as 24h or 7d; at least 1h.")
         private Duration age;
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a prefix such as billing.*")
+        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a pattern such as billing.*")
         private @Nullable String name;
 
         @Option(names = "--dry-run", description = "Count the commands without deleting them.")

@@ -4,9 +4,11 @@ import io.tailrace.broker.KafkaPropertiesValidator;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.cli.runtime.HandlerJars;
 import io.tailrace.cli.runtime.OfflineStartChecks;
 import io.tailrace.cli.runtime.TailraceService;
 import io.tailrace.contract.config.ConfigReference;
+import io.tailrace.contract.config.IneffectiveSettings;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.runtime.config.InvalidConfigException;
@@ -53,8 +55,10 @@ public final class ConfigVerbs extends Verb.Group {
             try {
                 OfflineStartChecks checks = new OfflineStartChecks(file);
                 TailraceConfig loadedConfig = checks.config();
-                List<String> warnings = new ArrayList<>(checks.verify(TailraceService.parseParts(parts), !fileOnly)
-                        .warnings());
+                HandlerJars jars = checks.verify(TailraceService.parseParts(parts), !fileOnly);
+                List<String> warnings = new ArrayList<>(jars.warnings());
+                warnings.addAll(
+                        IneffectiveSettings.find(loadedConfig, jars.handlers().names()));
                 warnings.addAll(KafkaPropertiesValidator.warnings(loadedConfig.kafka()));
                 warnings.forEach(warning -> err().println("warning: " + warning));
                 if (output.isJson()) {

@@ -45,7 +45,7 @@ final class PauseVerbs {
             footer = {"  tailrace commands pause billing.charge-card --why 'bank maintenance'"})
     static final class PauseCommands extends PauseChangeVerb {
 
-        @Parameters(paramLabel = "<name>", arity = "1..*", description = "The exact command names.")
+        @Parameters(paramLabel = "<name>", arity = "1..*", description = "Command names, or patterns such as billing.*")
         private List<String> names;
 
         @Override
@@ -63,7 +63,7 @@ final class PauseVerbs {
             footer = {"  tailrace commands resume billing.charge-card"})
     static final class ResumeCommands extends PauseChangeVerb {
 
-        @Parameters(paramLabel = "<name>", arity = "1..*", description = "The exact command names.")
+        @Parameters(paramLabel = "<name>", arity = "1..*", description = "Command names, or patterns such as billing.*")
         private List<String> names;
 
         @Override
@@ -146,7 +146,7 @@ final class PauseVerbs {
                 index = "1..*",
                 arity = "0..*",
                 paramLabel = "<event>",
-                description = "The exact event names (default: all events of the subscription).")
+                description = "Event names, or patterns such as sales.* (default: all events of the subscription).")
         private List<String> events = List.of();
 
         /** @throws UsageError if the subscription is not configured */

@@ -1,5 +1,6 @@
 package io.tailrace.executor.claim;
 
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PauseKind;
@@ -36,26 +37,53 @@ public final class PauseTable {
      */
     public record PauseEntry(PauseKind kind, @Nullable UUID probe, boolean probeDue) {}
 
-    /** All paused names. {@link RoutePattern#ALL} among them pauses a whole subscription. */
+    /**
+     * The pause that applies to a row.
+     *
+     * @param hold the value for the row's column {@code hold}; the row is dispatched when that text is no longer paused
+     */
+    public record AppliedPause(String hold, PauseEntry entry) {}
+
+    /** All paused names and {@link NamePattern patterns}. */
     public Map<String, PauseEntry> readAll(Connection connection) throws SQLException {
         return read(connection, "held_names(?)", channel);
     }
 
-    /** The pause of a name, or of its whole subscription. */
-    public Optional<PauseEntry> find(Connection connection, String name) throws SQLException {
+    /** The pause that applies to a name. An operator's pattern comes before a circuit breaker, whose probe would run. */
+    public Optional<AppliedPause> find(Connection connection, String name) throws SQLException {
         Map<String, PauseEntry> names =
-                read(connection, "held_names(?) WHERE name IN (?,?)", channel, name, RoutePattern.ALL);
-        return Optional.ofNullable(names.get(isSubscriptionPaused(names) ? RoutePattern.ALL : name));
+                read(connection, "held_names(?) WHERE name = ? OR strpos(name, '*') > 0", channel, name);
+        PauseEntry own = names.get(name);
+        String paused = own != null && own.kind() == PauseKind.PAUSED
+                ? name
+                : patternOf(names, name).orElse(name);
+        // The functions for events know the pause of a whole subscription, so its rows keep their own names.
+        boolean wholeSubscription = !channel.equals(Topics.COMMANDS) && paused.equals(RoutePattern.ALL);
+        return Optional.ofNullable(names.get(paused))
+                .map(entry -> new AppliedPause(wholeSubscription ? name : paused, entry));
     }
 
     /** Whether one of these pauses applies to a name. */
     public boolean isPaused(Map<String, PauseEntry> names, String name) {
-        return names.containsKey(name) || isSubscriptionPaused(names);
+        return names.containsKey(name) || isPausedByPattern(names, name);
     }
 
-    /** Whether the whole subscription is paused. For commands the pattern is an ordinary name. */
-    public boolean isSubscriptionPaused(Map<String, PauseEntry> names) {
-        return !channel.equals(Topics.COMMANDS) && names.containsKey(RoutePattern.ALL);
+    /** Whether an operator has paused a pattern that matches the name. */
+    public boolean isPausedByPattern(Map<String, PauseEntry> names, String name) {
+        return patternOf(names, name).isPresent();
+    }
+
+    /** Only an operator's pause can be a pattern. An executor pauses the text of a row's name, whatever it contains. */
+    private static Optional<String> patternOf(Map<String, PauseEntry> names, String name) {
+        if (names.isEmpty()) {
+            return Optional.empty();
+        }
+        return NamePattern.bestWildcard(
+                names.entrySet().stream()
+                        .filter(pause -> pause.getValue().kind() == PauseKind.PAUSED)
+                        .map(Map.Entry::getKey)
+                        .toList(),
+                name);
     }
 
     /**

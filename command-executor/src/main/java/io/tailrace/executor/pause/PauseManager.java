@@ -8,6 +8,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.PauseTable;
+import io.tailrace.executor.claim.PauseTable.AppliedPause;
 import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.handler.CommandHandler;
@@ -119,7 +120,7 @@ public final class PauseManager implements AutoCloseable {
     }
 
     public void start() {
-        timer.scheduleWithFixedDelay(this::poll, 0, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        var unused = timer.scheduleWithFixedDelay(this::poll, 0, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -135,15 +136,15 @@ public final class PauseManager implements AutoCloseable {
             // A row may arrive before the first poll.
             names = updateCache(table.readAll(connection));
         }
-        PauseEntry pause =
-                table.isPaused(names, name) ? table.find(connection, name).orElse(null) : null;
+        Optional<AppliedPause> applied = table.isPaused(names, name) ? table.find(connection, name) : Optional.empty();
+        PauseEntry pause = applied.map(AppliedPause::entry).orElse(null);
         boolean paused = pause != null && pause.kind() != PauseKind.MISSING;
         boolean probe =
                 pause != null && pause.kind() == PauseKind.BROKEN && claim.id().equals(pause.probe());
-        if (handler.isPresent() && !config.switchedOff().containsKey(name) && (probe || !paused)) {
+        if (handler.isPresent() && config.switchedOffReason(name).isEmpty() && (probe || !paused)) {
             return Optional.of(new RowDecision.RunHandler(handler.get(), probe));
         }
-        return paused ? Optional.of(new RowDecision.Pause(name, null)) : Optional.empty();
+        return paused ? applied.map(each -> new RowDecision.Pause(each.hold(), null)) : Optional.empty();
     }
 
     /** Pauses a name that has no handler, in the transaction of a claim. */
@@ -156,7 +157,7 @@ public final class PauseManager implements AutoCloseable {
 
     /** Explains whether the name's handler is missing or switched off. */
     public String describeMissingHandler(String name) {
-        String off = config.switchedOff().get(name);
+        String off = config.switchedOffReason(name).orElse(null);
         return off == null
                 ? "no handler is registered for " + name
                 : name + " is switched off" + (off.isBlank() ? "" : ": " + off);
@@ -190,7 +191,7 @@ public final class PauseManager implements AutoCloseable {
         Map<String, PauseEntry> names = cache;
         return names != null
                 && !table.isPaused(names, name)
-                && !config.switchedOff().containsKey(name);
+                && config.switchedOffReason(name).isEmpty();
     }
 
     /** A handler succeeded, or failed for another reason than an unavailable dependency. */
@@ -239,13 +240,13 @@ public final class PauseManager implements AutoCloseable {
     }
 
     private boolean hasEnabledHandler(String name) {
-        return handled.test(name) && !config.switchedOff().containsKey(name);
+        return handled.test(name) && config.switchedOffReason(name).isEmpty();
     }
 
     /** Whether a row without a handler waits for a deployment that has one. */
     public boolean mayWait(String name) {
         return config.onMissingHandler() == ExecutorConfig.MissingHandler.WAIT
-                || config.switchedOff().containsKey(name);
+                || config.switchedOffReason(name).isPresent();
     }
 
     private long count(PauseKind kind) {
@@ -299,9 +300,8 @@ public final class PauseManager implements AutoCloseable {
         updates.write(connection);
         Map<String, PauseEntry> names = updateCache(table.readAll(connection));
         connection.commit();
-        boolean subscriptionPaused = table.isSubscriptionPaused(names);
         for (Map.Entry<String, PauseEntry> name : names.entrySet()) {
-            resumeOrProbe(connection, name.getKey(), name.getValue(), subscriptionPaused);
+            resumeOrProbe(connection, name.getKey(), name.getValue(), table.isPausedByPattern(names, name.getKey()));
         }
         int dispatched;
         do {
@@ -310,15 +310,15 @@ public final class PauseManager implements AutoCloseable {
         } while (dispatched == DISPATCH_BATCH_SIZE && !timer.isShutdown());
     }
 
-    /** @param subscriptionPaused if true, no probe is sent because it could not run */
-    private void resumeOrProbe(Connection connection, String name, PauseEntry pause, boolean subscriptionPaused)
+    /** @param pausedByPattern if true, no probe is sent because it could not run */
+    private void resumeOrProbe(Connection connection, String name, PauseEntry pause, boolean pausedByPattern)
             throws SQLException {
         if (pause.kind() == PauseKind.MISSING && hasEnabledHandler(name)) {
             resumeWithBackoff(connection, name);
         } else if (pause.kind() == PauseKind.BROKEN && pause.probe() != null) {
             applyEarlyProbe(connection, name, pause.probe());
         }
-        if (pause.kind() == PauseKind.BROKEN && pause.probeDue() && !subscriptionPaused && hasEnabledHandler(name)) {
+        if (pause.kind() == PauseKind.BROKEN && pause.probeDue() && !pausedByPattern && hasEnabledHandler(name)) {
             Optional<UUID> probe =
                     table.probe(connection, name, config.handlerTimeout().plus(PROBE_LEASE_MARGIN));
             probe.ifPresent(

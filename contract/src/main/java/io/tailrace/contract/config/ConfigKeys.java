@@ -195,7 +195,7 @@ final class ConfigKeys {
             retry("executor.retry-by-name.*", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, "as in `executor.retry`");
     static final ConfigKey<OnDeadLetter> ON_DEAD_LETTER_BY_NAME = add(ROUTES_ON_DEAD_LETTER
             .withPath("executor.retry-by-name.*.on-dead-letter")
-            .inheriting("as for the unversioned name, else `executor.on-dead-letter`"));
+            .inheriting("as for the unversioned name or a wider pattern, else `executor.on-dead-letter`"));
     static final ConfigKey<OnDeadLetter> EXECUTOR_ON_DEAD_LETTER =
             add(ROUTES_ON_DEAD_LETTER.withPath("executor.on-dead-letter"));
     static final ConfigKey<Duration> HANDLER_TIMEOUT = key(
@@ -209,7 +209,10 @@ final class ConfigKeys {
             MissingHandler.DEAD,
             "Treatment of commands without a handler.");
     static final ConfigKey<String> SWITCHED_OFF = key(
-            "executor.switched-off.*", ValueType.TEXT, "", "Disables a command name here; the value is the reason.");
+            "executor.switched-off.*",
+            ValueType.TEXT,
+            "",
+            "Disables a command name or pattern here; the value is the reason.");
     static final ConfigKey<Duration> EXECUTOR_STOP_TIMEOUT = key(
             "executor.stop-timeout",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofMinutes(5)),
@@ -261,7 +264,7 @@ final class ConfigKeys {
             "subscriptions.*.switched-off.*",
             ValueType.TEXT,
             "",
-            "Disables an event name here; the value is the reason.");
+            "Disables an event name or pattern here; the value is the reason.");
 
     static final ConfigKey<String> REDACT_EVENTS =
             key("redact.events.*", ValueType.PATHS, "", "Secrets, by event pattern.");

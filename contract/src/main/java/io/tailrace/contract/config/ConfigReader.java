@@ -1,11 +1,13 @@
 package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ConfigSection.Value;
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -152,8 +155,16 @@ public final class ConfigReader {
         Value<RetryPolicy> retry = readRetry(section.section("retry"), ConfigKeys.EXECUTOR_RETRY);
         Map<String, Value<RetryPolicy>> byName = new HashMap<>();
         Map<String, Value<OnDeadLetter>> onDeadLetterByName = new HashMap<>();
-        section.section("retry-by-name").sections().forEach((name, child) -> {
-            byName.put(name, readRetry(child, ConfigKeys.RETRY_BY_NAME, retry));
+        // The widest patterns are read first, because the narrower entries inherit from them.
+        Map<String, ConfigSection> entries = new TreeMap<>(NamePattern.MOST_SPECIFIC_FIRST.reversed());
+        entries.putAll(section.section("retry-by-name").sections());
+        entries.forEach((name, child) -> {
+            Value<RetryPolicy> wider = NamePattern.bestWildcard(byName.keySet(), name)
+                    .map(byName::get)
+                    .map(Value::orNull)
+                    .map(policy -> Value.of(fitTo(child, policy)))
+                    .orElse(retry);
+            byName.put(name, readRetry(child, ConfigKeys.RETRY_BY_NAME, wider));
             if (child.has("on-dead-letter")) {
                 onDeadLetterByName.put(name, child.value(ConfigKeys.ON_DEAD_LETTER_BY_NAME));
             }
@@ -172,6 +183,17 @@ public final class ConfigReader {
                 section.get(ConfigKeys.EXTERNAL_LEASE),
                 valuesOf(webhooks),
                 new DeadLetterPolicy(section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER), valuesOf(onDeadLetterByName))));
+    }
+
+    /** Stretches a pattern's delays, so that they never contradict the one delay that a narrower entry sets. */
+    private static RetryPolicy fitTo(ConfigSection entry, RetryPolicy wider) {
+        Duration base = entry.value(ConfigKeys.RETRY_BY_NAME.base()).orElse(wider.base());
+        Duration cap = entry.value(ConfigKeys.RETRY_BY_NAME.cap()).orElse(wider.cap());
+        if (base.compareTo(cap) <= 0) {
+            return wider;
+        }
+        Duration own = entry.has("base") ? base : cap;
+        return new RetryPolicy(own, own, wider.maxAttempts());
     }
 
     private static Value<WebhookConfig> readWebhook(ConfigSection section) {

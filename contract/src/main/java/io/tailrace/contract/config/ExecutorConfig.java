@@ -1,22 +1,24 @@
 package io.tailrace.contract.config;
 
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Settings of the executor, which runs command handlers.
  *
  * @param workers number of concurrent handlers, each with a database connection
  * @param retry default retry policy of commands
- * @param retryByName overrides by command name
+ * @param retryByName overrides by command name or {@link NamePattern}
  * @param handlerTimeout time limit of a handler; longer work needs an external handler
  * @param onMissingHandler treatment of commands without a registered handler
  * @param stopTimeout how long shutdown waits for running handlers
- * @param switchedOff command names disabled in this process, each with a reason; their commands wait
+ * @param switchedOff command names or patterns disabled in this process, each with a reason; their commands wait
  * @param externalLease how long an external handler's claim lasts without renewal
  * @param webhooks webhooks by command name
  * @param onDeadLetter whether dead commands stop their keys
@@ -59,6 +61,11 @@ public record ExecutorConfig(
     }
 
     private static void requireValidName(String command) {
+        if (command.contains("*")) {
+            throw new IllegalArgumentException(
+                    "executor.webhooks.%s: a webhook serves one name, because its request does not carry the name; list each"
+                            .formatted(command));
+        }
         RowName.command(command).match(name -> true, problem -> {
             throw new IllegalArgumentException("executor.webhooks.%s: %s".formatted(command, problem));
         });
@@ -127,7 +134,7 @@ public record ExecutorConfig(
                 policy);
     }
 
-    /** Returns a command's retry policy: by exact name, else by unversioned name, else the default. */
+    /** Returns a command's retry policy: by exact name, unversioned name, most specific pattern, or the default. */
     public RetryPolicy policyOf(String commandName) {
         return resolveOverride(retryByName, commandName, retry);
     }
@@ -137,12 +144,22 @@ public record ExecutorConfig(
         return resolveOverride(onDeadLetter.byName(), commandName, onDeadLetter.common()) == OnDeadLetter.HALT_KEY;
     }
 
+    /** Returns why a name is switched off, by exact name or else by the most specific pattern; empty if it is on. */
+    public Optional<String> switchedOffReason(String name) {
+        return NamePattern.best(switchedOff.keySet(), name).map(switchedOff::get);
+    }
+
     private static <T> T resolveOverride(Map<String, T> byName, String commandName, T defaultValue) {
         if (byName.isEmpty()) {
             return defaultValue;
         }
         T exact = byName.get(commandName);
-        return exact != null ? exact : byName.getOrDefault(withoutVersion(commandName), defaultValue);
+        T named = exact != null ? exact : byName.get(withoutVersion(commandName));
+        if (named != null) {
+            return named;
+        }
+        String pattern = NamePattern.bestWildcard(byName.keySet(), commandName).orElse(commandName);
+        return byName.getOrDefault(pattern, defaultValue);
     }
 
     private static String withoutVersion(String commandName) {

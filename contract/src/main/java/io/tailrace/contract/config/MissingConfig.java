@@ -8,7 +8,7 @@ import java.util.Objects;
  * Configures how a subscription treats events whose handler is missing or disabled in this process.
  *
  * @param onMissingHandler treatment of events without a registered handler
- * @param switchedOff disabled event names, each with a reason; their events wait
+ * @param switchedOff disabled event names or patterns, each with a reason; their events wait
  */
 public record MissingConfig(MissingHandler onMissingHandler, Map<String, String> switchedOff) {
 

@@ -33,6 +33,13 @@ public final class SpellingSuggestion {
                 .map(path -> path.replace("[]", index));
     }
 
+    /** Returns the known name that differs only by a typo, by case or by its separators. */
+    static Optional<String> ofName(String unknown, List<String> known) {
+        return known.stream()
+                .filter(name -> distance(toKebabCase(unknown), toKebabCase(name)) <= Math.min(2, name.length() / 4))
+                .findFirst();
+    }
+
     private static Optional<String> nearest(String normalized, List<String> known, ToIntFunction<String> maxDistance) {
         return known.stream()
                 .filter(path -> distance(normalized, path) <= maxDistance.applyAsInt(path))

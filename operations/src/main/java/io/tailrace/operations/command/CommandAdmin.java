@@ -1,6 +1,7 @@
 package io.tailrace.operations.command;
 
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
@@ -63,7 +64,7 @@ public final class CommandAdmin {
                 FROM %1$s c WHERE command_name LIKE ?) AS states""";
 
     /** A row gets its {@code hold} only when an executor receives it. */
-    private static final String IS_PAUSED = "c.command_name IN (SELECT name FROM %s WHERE subscription = 'commands')";
+    private static final String IS_PAUSED = "EXISTS (SELECT FROM %s p WHERE p.subscription = 'commands' AND %s)";
 
     private static final String CANCEL_DEAD = """
             WITH taken AS MATERIALIZED (SELECT c.id FROM %1$s c WHERE c.id = ? FOR UPDATE SKIP LOCKED),
@@ -167,7 +168,8 @@ public final class CommandAdmin {
         // A role that may read only the commands can still count them.
         boolean seesPauses = Sql.isTrue(connection, "SELECT has_table_privilege(?, 'SELECT')", pauses);
         return STATE.formatted(
-                tables.qualified(tables.internalCommand()), seesPauses ? IS_PAUSED.formatted(pauses) : "false");
+                tables.qualified(tables.internalCommand()),
+                seesPauses ? IS_PAUSED.formatted(pauses, NamePattern.sqlMatches("p.name", "c.command_name")) : "false");
     }
 
     /** Returns the matching commands, newest first. */
@@ -319,14 +321,9 @@ public final class CommandAdmin {
         return name.map(CommandAdmin::likePattern).orElse("%");
     }
 
-    /** Converts an exact name, or a prefix followed by {@code .*}, to a LIKE pattern. */
+    /** Converts a name or {@link NamePattern} to a LIKE pattern. */
     public static String likePattern(String name) {
-        boolean isPrefix = name.endsWith(".*");
-        String literal = (isPrefix ? name.substring(0, name.length() - 1) : name)
-                .replace("\\", "\\\\")
-                .replace("_", "\\_")
-                .replace("%", "\\%");
-        return isPrefix ? literal + "%" : literal;
+        return new NamePattern(name).like();
     }
 
     /** Returns SQL that formats a timestamp column in UTC, truncated to milliseconds. */

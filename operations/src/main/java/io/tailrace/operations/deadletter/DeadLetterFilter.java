@@ -1,6 +1,7 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.broker.DeadLetterIds;
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;
 import java.util.List;
@@ -127,7 +128,7 @@ public record DeadLetterFilter(
         String part = text.orElse("").toLowerCase(Locale.ROOT);
         // A letter id is a digest, so it is computed only for these rows.
         Set<String> candidates = rowIds.stream().map(DeadLetterIds::rowId).collect(Collectors.toSet());
-        Optional<String[]> nameParts = name.map(pattern -> pattern.split("\\*", -1));
+        Optional<NamePattern> pattern = name.map(NamePattern::new);
         boolean isAnyTime = failed.equals(TimeWindow.UNBOUNDED);
         return letter -> (rowIds.isEmpty()
                         || rowIds.contains(letter.rowId())
@@ -135,26 +136,9 @@ public record DeadLetterFilter(
                 && (sources.isEmpty() || sources.contains(letter.source()))
                 && (isAnyTime || failed.contains(letter.lastFailure()))
                 && (reason.isEmpty() || reason.get().equals(letter.reason()))
-                && (nameParts.isEmpty() || matchesName(nameParts.get(), letter.name()))
+                && (pattern.isEmpty() || pattern.get().matches(letter.name()))
                 && (orderingKey.isEmpty() || orderingKey.equals(letter.orderingKey()))
                 && (part.isEmpty() || letter.searchText().contains(part))
                 && (error.isEmpty() || error.get().equals(letter.errorId()));
-    }
-
-    /** Matches the literal parts between the wildcards from left to right. */
-    private static boolean matchesName(String[] parts, String name) {
-        if (parts.length == 1) {
-            return name.equals(parts[0]);
-        }
-        int from = parts[0].length();
-        for (int i = 1; i < parts.length - 1; i++) {
-            int found = name.indexOf(parts[i], from);
-            if (found < 0) {
-                return false;
-            }
-            from = found + parts[i].length();
-        }
-        String last = parts[parts.length - 1];
-        return name.startsWith(parts[0]) && name.endsWith(last) && from + last.length() <= name.length();
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.operations.trace;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
@@ -61,7 +62,7 @@ final class TableRows {
                  WHEN not_before > now() THEN 'RETRYING'
                  ELSE 'DUE' END AS state
             FROM found h, LATERAL (SELECT max(p.kind) AS pause FROM %s p
-                                   WHERE p.subscription = h.subscription AND p.name IN (h.name, h.hold, '*')) paused""";
+                                   WHERE p.subscription = h.subscription AND (p.name = h.hold OR %s)) paused""";
 
     private static final String QUEUED =
             "r WHERE is_own AND place IS NOT NULL AND status IN ('PENDING', 'DEAD') AND (status = 'PENDING' OR halts)";
@@ -144,7 +145,11 @@ final class TableRows {
         String rows = channel.equals(Topics.COMMANDS)
                 ? COMMANDS.formatted(tables.qualified(tables.internalCommand()))
                 : INBOX.formatted(tables.qualified(TableNames.DELIVERY));
-        String sql = "WITH RECURSIVE %s, %s %s".formatted(rows, selection, STATE.formatted(tables.qualified("pause")));
+        String sql = "WITH RECURSIVE %s, %s %s"
+                .formatted(
+                        rows,
+                        selection,
+                        STATE.formatted(tables.qualified("pause"), NamePattern.sqlMatches("p.name", "h.name")));
         return Sql.list(connection, sql, mapper, channel, config.ceSource(), value);
     }
 

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.TableFixture;
+import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.sql.Connection;
 import org.junit.jupiter.api.Test;
 
 @RealParts
@@ -68,5 +70,28 @@ class PauseAdminTest {
         assertThat(billing.resume("sales.order")).isTrue();
         assertThat(billing.resume("*")).isTrue();
         assertThat(billing.list()).isEmpty();
+    }
+
+    @Test
+    void patternsSelectNamesInPausesAndCounts(Stack stack) throws Exception {
+        SourceConfig source = TableFixture.on(stack).config.source();
+        stack.execute(
+                "INSERT INTO tailrace.internal_command (command_name) VALUES ('send_a.v2'), ('send-a'), ('mail')");
+        new PauseAdmin(source).pause("send_*", "ops", "");
+
+        try (Connection connection = stack.connect()) {
+            assertThat(Sql.list(
+                            connection,
+                            "SELECT command_name FROM tailrace.internal_command c WHERE %s = 'blocked'"
+                                    .formatted(CommandAdmin.stateSql(connection, source.tables())),
+                            row -> row.getString(1)))
+                    .containsExactly("send_a.v2");
+            assertThat(Sql.list(
+                            connection,
+                            "SELECT command_name FROM tailrace.internal_command WHERE command_name LIKE ?",
+                            row -> row.getString(1),
+                            CommandAdmin.likePattern("send*")))
+                    .containsExactlyInAnyOrder("send_a.v2", "send-a");
+        }
     }
 }

@@ -7,6 +7,7 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.runtime.config.SettingWarnings;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
@@ -181,6 +182,7 @@ public final class ConfigReloader implements AutoCloseable {
         boolean routesChanged = !router.equals(before);
         if (routesChanged) {
             listener.accept(router);
+            SettingWarnings.logNew(running, running.with(router));
             running = running.with(router);
             LOG.info(
                     "Routes changed: rules={} default={}; waiting rows use the new routes when they become due",

@@ -1,0 +1,195 @@
+package io.tailrace.contract.config;
+
+import io.tailrace.contract.config.RoutesConfig.Rule;
+import io.tailrace.contract.name.NamePattern;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.retry.RetryPolicy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Finds settings that are valid but can never apply. They are warnings instead of errors, so that a file that once
+ * started keeps starting. A message names the key, the cause and the mend, and never contains a secret.
+ */
+public final class IneffectiveSettings {
+
+    /** The router tries an unroutable event twice, and an event whose destination is down without limit. */
+    private static final int ROUTER_ATTEMPTS = 2;
+
+    private final TailraceConfig config;
+    private final List<String> warnings = new ArrayList<>();
+
+    private IneffectiveSettings(TailraceConfig config) {
+        this.config = config;
+    }
+
+    /**
+     * Returns a warning for each setting without effect.
+     *
+     * @param handled the command names that have a handler in this process, to recognize misspellings; may be empty
+     */
+    public static List<String> find(TailraceConfig config, Set<String> handled) {
+        IneffectiveSettings check = new IneffectiveSettings(config);
+        config.sources().forEach(check::checkTls);
+        check.checkRoutes();
+        check.checkCommandNames(handled);
+        config.subscriptions().forEach(check::checkSubscription);
+        check.checkRedaction();
+        check.checkHttp();
+        return List.copyOf(check.warnings);
+    }
+
+    private void checkTls(SourceConfig source) {
+        String section = config.sources().size() == 1
+                ? "source."
+                : "sources[%d].".formatted(config.sources().indexOf(source));
+        for (ConfigKey<String> key : ConfigKeys.SOURCE_TLS) {
+            if (source.sslMode().equals("disable") && source.properties().containsKey(key.name())) {
+                warn(section + key.name(), "sslmode is disable; set it to verify-full, or remove the key");
+            }
+        }
+    }
+
+    private void checkRoutes() {
+        RetryPolicy common = config.router().retry();
+        checkRouterAttempts("router.retry", common, RetryPolicy.EVENTS);
+        List<Rule> rules = config.router().routes().rules();
+        for (int i = 0; i < rules.size(); i++) {
+            Rule rule = rules.get(i);
+            String key = "router.routes.rules[%d]".formatted(i);
+            checkRouterAttempts(key + ".retry", rule.retry().orElse(common), common);
+            if (!hasDestination(rule)) {
+                warnings.add(key + " routes nothing: it has no topic and router.routes.default is none, so "
+                        + rule.pattern() + " becomes dead letters; give the rule a topic");
+            }
+        }
+    }
+
+    private void checkRouterAttempts(String section, RetryPolicy policy, RetryPolicy inherited) {
+        if (policy.maxAttempts() > ROUTER_ATTEMPTS && policy.maxAttempts() != inherited.maxAttempts()) {
+            warn(
+                    section + ".max-attempts",
+                    "an event waits for its destination without limit, and one without a route is tried twice;"
+                            + " remove the key, or limit handlers with subscriptions.<name>.retry");
+        }
+    }
+
+    private boolean hasDestination(Rule rule) {
+        return rule.topic().isPresent() || config.router().routes().byDefault() == RoutesConfig.Default.CONTEXT;
+    }
+
+    private void checkCommandNames(Set<String> handled) {
+        ExecutorConfig executor = config.executor();
+        Set<String> known = new TreeSet<>(handled);
+        known.addAll(executor.webhooks().keySet());
+        Set<String> overridden = new TreeSet<>(executor.retryByName().keySet());
+        overridden.addAll(executor.onDeadLetter().byName().keySet());
+        overridden.forEach(text -> checkCommandName("executor.retry-by-name." + text, text, known));
+        new TreeSet<>(executor.switchedOff().keySet())
+                .forEach(text -> checkCommandName("executor.switched-off." + text, text, known));
+    }
+
+    /** Another executor may share the file and have the handler, so only a near miss is reported. */
+    private void checkCommandName(String key, String text, Set<String> known) {
+        if (!checkValid(key, text, RowName::command)) {
+            return;
+        }
+        String base = unversioned(text);
+        List<String> names =
+                known.stream().map(IneffectiveSettings::unversioned).toList();
+        if (names.stream().anyMatch(new NamePattern(base)::matches)) {
+            return;
+        }
+        List<String> candidates = names.stream()
+                .map(name -> base.endsWith(".*") ? name.replaceFirst("[^.]+$", "*") : name)
+                .toList();
+        SpellingSuggestion.ofName(base, candidates)
+                .or(() -> names.stream().anyMatch(name -> name.startsWith(base + "."))
+                        ? Optional.of(base + ".*")
+                        : Optional.empty())
+                .ifPresent(meant -> warn(key, "it matches no handler of this process; did you mean " + meant + "?"));
+    }
+
+    private void checkSubscription(SubscriptionConfig subscription) {
+        String section = "subscriptions." + subscription.name();
+        RoutesConfig routes = config.router().routes();
+        for (String pattern : subscription.events()) {
+            if (routes.byDefault() == RoutesConfig.Default.NONE
+                    && routes.rules().stream()
+                            .noneMatch(rule -> hasDestination(rule) && mayOverlap(rule.pattern(), pattern))) {
+                warn(
+                        section + ".events: " + pattern,
+                        "no rule routes these events and router.routes.default is none; add a rule with a topic");
+            }
+        }
+        for (String text : new TreeSet<>(subscription.missing().switchedOff().keySet())) {
+            String key = section + ".switched-off." + text;
+            if (checkValid(key, text, RowName::event)
+                    && subscription.events().stream().noneMatch(pattern -> mayOverlap(pattern, text))) {
+                warn(key, "the subscription takes only %s; correct the name".formatted(subscription.events()));
+            }
+        }
+    }
+
+    private void checkRedaction() {
+        for (String pattern : new TreeSet<>(config.redact().events().keySet())) {
+            if (!pattern.contains("*") && RowName.event(pattern).name().isEmpty()) {
+                warn(
+                        "redact.events." + pattern,
+                        "an event name has at least two segments, so these secrets are not hidden; write %s.*"
+                                .formatted(unversioned(pattern)));
+            }
+        }
+    }
+
+    private void checkHttp() {
+        HttpConfig http = config.http();
+        String cause = "http.enabled is false; set it to true, or remove the key";
+        if (!http.enabled() && !http.host().equals(ConfigKeys.HTTP_HOST.defaultValue())) {
+            warn("http.host", cause);
+        }
+        if (!http.enabled() && http.port() != 0 && !("" + http.port()).equals(ConfigKeys.HTTP_PORT.defaultValue())) {
+            warn("http.port", cause);
+        }
+    }
+
+    /** Whether some valid name matches. A wildcard is tried as part of a segment, and across a dot. */
+    private boolean checkValid(String key, String text, Function<String, RowName.Verdict> parser) {
+        if (Stream.of("a", "a.a")
+                .anyMatch(any -> parser.apply(text.replace("*", any)).name().isPresent())) {
+            return true;
+        }
+        String problem = parser.apply(text.replace("*", "a")).match(name -> "", message -> message);
+        warn(
+                key,
+                "it matches no valid name, because %s; write a name, or a pattern such as billing.*"
+                        .formatted(problem));
+        return false;
+    }
+
+    /** False only if no name can match both. Compares the text before the first wildcard, without versions. */
+    private static boolean mayOverlap(String one, String other) {
+        return mayInclude(one, other) || mayInclude(other, one);
+    }
+
+    private static boolean mayInclude(String wide, String narrow) {
+        int wildcard = wide.indexOf('*');
+        return wildcard >= 0
+                ? narrow.startsWith(wide.substring(0, wildcard))
+                : narrow.startsWith(unversioned(wide) + ".v")
+                        || unversioned(narrow).equals(unversioned(wide));
+    }
+
+    private static String unversioned(String text) {
+        return RowName.command(text).name().map(RowName::unversioned).orElse(text);
+    }
+
+    private void warn(String key, String cause) {
+        warnings.add(key + " has no effect: " + cause);
+    }
+}
