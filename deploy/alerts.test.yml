@@ -609,6 +609,27 @@ tests:
               runbook: runbooks/TailraceHandlersDiffer.md
       - {alertname: TailraceHandlersDiffer, eval_time: 41m}
 
+  - name: an application is not deployed
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_executor_paused_names{source="shop",subscription="commands",kind="missing"}', values: 0x4 1x9 0 1x14 0x9}
+      - {series: 'tailrace_executor_has_handlers{source="shop",subscription="billing",instance="run"}', values: 0x40}
+      - {series: 'tailrace_executor_has_handlers{source="shop",subscription="billing",instance="app"}', values: _x30 1x9}
+    alert_rule_test:
+      - {alertname: TailraceHandlerMissing, eval_time: 14m}
+      - alertname: TailraceHandlerMissing
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, source: shop, subscription: commands}
+            exp_annotations:
+              summary: Rows of commands wait for a handler that no executor has.
+              runbook: runbooks/TailraceHandlerMissing.md
+          - exp_labels: {severity: warning, source: shop, subscription: billing}
+            exp_annotations:
+              summary: Rows of billing wait for a handler that no executor has.
+              runbook: runbooks/TailraceHandlerMissing.md
+      - {alertname: TailraceHandlerMissing, eval_time: 38m}
+
   - name: a dependency stays down
     interval: 1m
     input_series:

@@ -231,6 +231,16 @@ groups:
         annotations:
           summary: Executors of {{ $labels.source }} have different handlers and forward commands.
           runbook: runbooks/TailraceHandlersDiffer.md
+      - alert: TailraceHandlerMissing
+        # An average, because an executor that has only another version of the name resumes it for moments.
+        expr: |
+          max by (namespace, source, subscription) (avg_over_time(tailrace_executor_paused_names{kind="missing"}[5m])) > 0.5
+          or max by (namespace, source, subscription) (tailrace_executor_has_handlers) < 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Rows of {{ $labels.subscription }} wait for a handler that no executor has.
+          runbook: runbooks/TailraceHandlerMissing.md
       - alert: TailraceDependencyUnavailable
         expr: max by (namespace, source, subscription, name) (tailrace_executor_unavailable_age_seconds) > 14400
         labels: {severity: warning}

@@ -24,10 +24,6 @@ router:
   instance-id: ${TAILRACE_INSTANCE_ID:-tailrace-1}
   state-directory: /var/lib/tailrace
 
-executor:
-  # Handlers are deployed separately. Until then, their commands wait without using attempts.
-  on-missing-handler: wait
-
 http:
   # Lets Prometheus connect from another container. The default is loopback only.
   host: 0.0.0.0

@@ -19,9 +19,5 @@ router:
   # Kafka Streams changes this directory's permissions, which it may not do to the volume's root.
   state-directory: /var/lib/tailrace/state
 
-executor:
-  # A new command can arrive before the executors that have its handler.
-  on-missing-handler: wait
-
 http:
   host: 0.0.0.0

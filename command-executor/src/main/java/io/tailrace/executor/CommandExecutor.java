@@ -22,6 +22,7 @@ import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.metrics.HandlerMetrics;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
@@ -49,6 +50,9 @@ public final class CommandExecutor implements Part {
     /** How long {@link #start} waits for the Kafka checks before they continue in the background. */
     private static final Duration KAFKA_CHECK_TIMEOUT = Duration.ofSeconds(10);
 
+    /** How often an executor without command handlers looks for executors that have some. */
+    private static final Duration STANDBY_CHECK_INTERVAL = Duration.ofSeconds(2);
+
     private final TailraceConfig config;
     private final Clock clock;
     private final MeterRegistry registry;
@@ -69,8 +73,8 @@ public final class CommandExecutor implements Part {
      * Creates an executor. No connection is opened before {@link #start}.
      *
      * @param config a configuration with exactly one source
-     * @param handlers the application's handlers; {@code executor.on-missing-handler} applies to a command that no
-     *     running executor handles
+     * @param handlers the application's handlers; a command that no running executor handles waits, as {@code
+     *     executor.missing-handler-timeout} allows
      * @param clock the local clock, used for snoozes; the database clock decides when a row is due
      */
     public CommandExecutor(TailraceConfig config, Handlers handlers, MeterRegistry registry, Clock clock) {
@@ -149,15 +153,17 @@ public final class CommandExecutor implements Part {
         handlers = WebhookHandler.addTo(handlers, config.executor().webhooks(), clock);
         ExecutorChecks.requireConfigured(config, handlers);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);
-        workers.open(admin -> joinGroup(peers, prepareTopics(admin, peers)), handlers, peers, clock);
+        workers.open(admin -> refreshCommands(admin, peers), handlers, peers, clock);
         config.subscriptions().forEach(this::openSubscription);
         workers.startSource();
     }
 
     private void openSubscription(SubscriptionConfig subscription) {
-        if (!handlers.events().subscriptions().contains(subscription.name())) {
-            LOG.warn(
-                    "No handler is registered for subscription {}: its events wait for a process that has one",
+        boolean hasHandlers = handlers.events().subscriptions().contains(subscription.name());
+        new HandlerMetrics(registry, config.source().name(), subscription.name()).registerHasHandlers(hasHandlers);
+        if (!hasHandlers) {
+            LOG.info(
+                    "No handler is registered for subscription {}: its events are left to a process that has one",
                     subscription.name());
             return;
         }
@@ -182,6 +188,18 @@ public final class CommandExecutor implements Part {
         }
     }
 
+    /** The topics of commands are fixed, so only an executor without command handlers needs a further refresh. */
+    private Optional<Duration> refreshCommands(Admin admin, PeerDiscovery peers) {
+        if (workers.startedConsumer() == null) {
+            ConsumerSpec consumerSpec = prepareTopics(admin, peers);
+            peers.updateStandby(admin);
+            joinGroup(peers, consumerSpec);
+        } else {
+            peers.updateStandby(admin);
+        }
+        return peers.hasOwnHandlers() ? Optional.empty() : Optional.of(STANDBY_CHECK_INTERVAL);
+    }
+
     private ConsumerSpec prepareTopics(Admin admin, PeerDiscovery peers) {
         Topics topics = config.topicNames();
         TopicCatalog catalog = new TopicCatalog(topics, config.topics());
@@ -193,13 +211,13 @@ public final class CommandExecutor implements Part {
                 .withTransactional(ExecutorConsumer.isTransactional(config))
                 .ensureOffsets(ExecutorConsumer.commandTopics(config));
         int generation = TopicGeneration.of(topics.commands(), admin, config.kafka(), topics.operations());
-        return ConsumerSpec.ofCommands(config, generation, peers.clientIdSuffix());
+        return ConsumerSpec.ofCommands(config, generation, peers.clientIdSuffix())
+                .standingBy(peers::standsBy);
     }
 
-    /** Returns no further refresh, because the topics of commands are fixed. */
-    private synchronized Optional<Duration> joinGroup(PeerDiscovery peers, ConsumerSpec consumerSpec) {
+    private synchronized void joinGroup(PeerDiscovery peers, ConsumerSpec consumerSpec) {
         if (ownHealth.state() == State.STOPPED) {
-            return Optional.empty();
+            return;
         }
         LOG.info(
                 "Handlers registered in this executor: {}; source={}",
@@ -214,6 +232,5 @@ public final class CommandExecutor implements Part {
         workers.closeOnStop(peers.start());
         subscriptions.forEach(ChannelWorkers::startSource);
         workers.markReady();
-        return Optional.empty();
     }
 }

@@ -85,7 +85,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
                         subscription.missing().onMissingHandler(),
                         config.executor().stopTimeout(),
                         subscription.missing().switchedOff())
-                .with(DeadLetterPolicy.of(subscription.onDeadLetter())));
+                .with(DeadLetterPolicy.of(subscription.onDeadLetter()))
+                .withMissingHandlerTimeout(subscription.missing().timeout()));
     }
 
     /** Polls for new topics, because a routed topic is created only with its first event. */

@@ -6,13 +6,13 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -142,7 +142,7 @@ class ComposeFileTest {
 
     @Test
     void commandsWithoutHandlerWait() throws IOException {
-        assertThat(readConfig("executor").executor().onMissingHandler()).isEqualTo(MissingHandler.WAIT);
+        assertThat(readConfig("executor").executor().missingHandlerTimeout()).isEqualTo(Duration.ofDays(7));
     }
 
     @Test

@@ -68,6 +68,7 @@ class DeadLetterPipelineTest {
                         .with("router.retry.base", "50ms")
                         .with("router.retry.cap", "50ms")
                         .with("router.retry.max-attempts", "2")
+                        .with("executor.on-missing-handler", "dead")
                         .with("executor.retry.base", "50ms")
                         .with("executor.retry.cap", "50ms")
                         .with("executor.retry.max-attempts", "2"));

@@ -48,7 +48,6 @@ record DemoStack(Path directory, EmbeddedStack servers, TailraceConfig config, R
               instance-id: demo
             executor:
               retry: {base: 300ms, cap: 2s}
-              on-missing-handler: wait
             """;
 
     /** Starts the servers and migrates the database. The caller starts the parts. */

@@ -92,9 +92,6 @@ public final class DevConfig {
                 router:
                   state-directory: '%s'
                   instance-id: dev
-                executor:
-                  # A command waits until there is a handler for it: put jars in $TAILRACE_CLASSPATH.
-                  on-missing-handler: wait
                 http:
                   port: %d
                 """.formatted(postgres, kafka, state, http);

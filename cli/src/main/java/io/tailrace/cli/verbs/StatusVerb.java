@@ -4,8 +4,10 @@ import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.contract.SafeText;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.PauseKind;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.operations.status.StatusCollector;
 import java.sql.SQLException;
@@ -54,9 +56,33 @@ public final class StatusVerb extends Verb.WithOutput {
             engines.forEach((name, engine) -> engine.refusals()
                     .forEach(refusal ->
                             err().println("The engine of source %s is refused: %s".formatted(name, refusal))));
+            report.sources().forEach(this::printMissingHandlers);
+            printUnstartedSubscriptions(loadedConfig, report);
             report.problems().forEach(problem -> err().println(problem));
         }
         return report.problems().isEmpty() && !refused ? ExitCodes.OK : ExitCodes.FAILED;
+    }
+
+    /** A subscription has offsets, and so a lag, once a process with its handlers has started. */
+    private void printUnstartedSubscriptions(TailraceConfig config, StatusCollector.StatusReport report) {
+        if (report.unknown().containsKey(StatusCollector.LAGS)) {
+            return;
+        }
+        config.subscriptionNames().stream()
+                .filter(name -> report.lags().stream()
+                        .noneMatch(lag -> lag.topic().equals(config.topicNames().redelivery(name))))
+                .forEach(name -> err().println(
+                                "No executor has run subscription %s lately. Start an application that has its handlers."
+                                        .formatted(name)));
+    }
+
+    private void printMissingHandlers(StatusCollector.SourceStatus source) {
+        source.pauses()
+                .forEach((channel, pauses) -> pauses.stream()
+                        .filter(pause -> pause.kind() == PauseKind.MISSING && pause.rows() > 0)
+                        .forEach(pause -> err().println(
+                                        "Rows of %s (%s) have waited for a handler since %s. Deploy its handler or switch it on. If the name is wrong, see docs/use/handlers.md#missing-handlers"
+                                                .formatted(SafeText.of(pause.name()), channel, pause.since()))));
     }
 
     /**

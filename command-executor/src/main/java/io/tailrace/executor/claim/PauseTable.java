@@ -33,7 +33,7 @@ public final class PauseTable {
      * The pause of one name.
      *
      * @param probe the row that tests whether the circuit breaker can close
-     * @param probeDue whether it is time for the next probe
+     * @param probeDue whether it is time for the next probe, or the timeout of a missing handler has passed
      */
     public record PauseEntry(PauseKind kind, @Nullable UUID probe, boolean probeDue) {}
 
@@ -90,7 +90,7 @@ public final class PauseTable {
      * Pauses a name. Returns false, and changes nothing, if it is already paused.
      *
      * @param note the reason, for operators
-     * @param probeAfter null unless a circuit breaker pauses the name
+     * @param probeAfter the time until a circuit breaker's probe, or the timeout of a missing handler; else null
      */
     public boolean pause(Connection connection, String name, PauseKind kind, String note, @Nullable Duration probeAfter)
             throws SQLException {

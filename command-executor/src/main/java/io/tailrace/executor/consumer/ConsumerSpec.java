@@ -4,6 +4,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -12,7 +13,7 @@ import java.util.function.Supplier;
  * <p>The topic list may grow. Every partition of a topic must have a committed offset before the topic is listed.
  * Immutable, apart from the live views of topics and topic ids.
  *
- * @param topics called before every poll
+ * @param topics called before every poll; while it is empty, the consumer stays out of the group
  * @param topicIdHashes the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each routed topic
  */
 public record ConsumerSpec(
@@ -37,6 +38,16 @@ public record ConsumerSpec(
                 () -> topics,
                 new DueCommandDecoder(config.topicNames(), config.ceSource(), generation),
                 Map.of(),
+                clientIdSuffix);
+    }
+
+    /** Returns settings whose consumer stays out of the group while the condition holds. */
+    public ConsumerSpec standingBy(BooleanSupplier condition) {
+        return new ConsumerSpec(
+                group,
+                () -> condition.getAsBoolean() ? List.of() : topics.get(),
+                decoder,
+                topicIdHashes,
                 clientIdSuffix);
     }
 

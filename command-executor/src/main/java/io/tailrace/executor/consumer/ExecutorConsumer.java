@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -170,6 +171,13 @@ public final class ExecutorConsumer implements AutoCloseable {
 
     @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     private Duration run() {
+        if (spec.topics().get().isEmpty()) {
+            state.setState(State.READY, "");
+            lastContactNanos = System.nanoTime();
+            metrics.setQueued(0);
+            metrics.oldestUnfinishedNanos(OptionalLong.empty());
+            return RetryLoop.BACKOFF;
+        }
         try {
             KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
             StartOffsets startOffsets = new StartOffsets(config, spec, KAFKA_CALL_TIMEOUT);
@@ -179,6 +187,9 @@ public final class ExecutorConsumer implements AutoCloseable {
                 List<String> topics = List.of();
                 while (!loop.isStopping() && !startOffsets.isOutdated()) {
                     List<String> currentTopics = spec.topics().get();
+                    if (currentTopics.isEmpty()) {
+                        break;
+                    }
                     if (!currentTopics.equals(topics)) {
                         consumer.subscribe(currentTopics, partitions);
                         topics = currentTopics;

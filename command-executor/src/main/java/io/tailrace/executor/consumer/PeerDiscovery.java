@@ -43,6 +43,7 @@ public final class PeerDiscovery {
 
     private static final Pattern DIGEST_PATTERN = Pattern.compile(DIGEST_PREFIX + "([0-9a-f]{8})$");
 
+    private static final String NO_HANDLERS = Handlers.none().digest();
     private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(1);
 
     /** How long a description of the group, or the failure to get one, is used. */
@@ -63,6 +64,7 @@ public final class PeerDiscovery {
     private final TailraceConfig config;
     private final String ownDigest;
     private volatile int handlerSetCount = 1;
+    private volatile boolean standsBy;
 
     /** Guarded by this, as is its expiry. */
     private Optional<Map<String, List<TopicPartition>>> cached = Optional.empty();
@@ -79,6 +81,31 @@ public final class PeerDiscovery {
     /** Advertises this executor's handlers. */
     public String clientIdSuffix() {
         return DIGEST_PREFIX + ownDigest;
+    }
+
+    public boolean hasOwnHandlers() {
+        return !ownDigest.equals(NO_HANDLERS);
+    }
+
+    /** Whether this executor has no command handlers, and leaves all partitions to executors that have some. */
+    public boolean standsBy() {
+        return standsBy;
+    }
+
+    /**
+     * Updates {@link #standsBy}. While no executor has handlers, those without read the commands, so that each is listed
+     * under its paused name and outlasts the topic's retention.
+     */
+    public void updateStandby(Admin admin) {
+        boolean next = !hasOwnHandlers() && !describe(admin).isEmpty();
+        if (next != standsBy) {
+            LOG.info(
+                    next
+                            ? "This executor has no command handlers, and leaves the commands to those that have: source={}"
+                            : "No executor with command handlers is running; this one reads the commands until one starts: source={}",
+                    config.source().name());
+            standsBy = next;
+        }
     }
 
     /** Keeps the metric current while no command is forwarded. The caller closes the task. */
@@ -120,7 +147,7 @@ public final class PeerDiscovery {
         return cached;
     }
 
-    /** Partitions by digest. During a rebalance the members are listed without partitions. */
+    /** The partitions of executors with handlers, by digest. During a rebalance the members are listed without any. */
     public Map<String, List<TopicPartition>> describe(Admin admin) {
         Map<String, List<TopicPartition>> sets = new TreeMap<>();
         DescribeConsumerGroupsOptions options = new DescribeConsumerGroupsOptions().timeoutMs(TIMEOUT_MILLIS);
@@ -130,7 +157,7 @@ public final class PeerDiscovery {
                 .values()) {
             for (MemberDescription member : group.members()) {
                 Matcher matcher = DIGEST_PATTERN.matcher(member.clientId());
-                if (matcher.find()) {
+                if (matcher.find() && !matcher.group(1).equals(NO_HANDLERS)) {
                     sets.computeIfAbsent(matcher.group(1), digest -> new ArrayList<>())
                             .addAll(member.assignment().topicPartitions());
                 }

@@ -1,6 +1,7 @@
 package io.tailrace.executor.metrics;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
@@ -46,6 +47,14 @@ public class HandlerMetrics {
                                 .tags(commonTags.and("name", tag))
                                 .register(registry))
                 .record(duration);
+    }
+
+    /** Reports, for a configured subscription, whether this process can handle it. */
+    public void registerHasHandlers(boolean hasHandlers) {
+        Gauge.builder(PREFIX + "has.handlers", () -> hasHandlers ? 1 : 0)
+                .description("1 if this process has handlers for the subscription")
+                .tags(commonTags)
+                .register(registry);
     }
 
     public void recordFastPath(Enum<?> outcome) {

@@ -41,7 +41,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Every second a timer refreshes the cache, resumes names whose missing handler this executor has, sends circuit
  * breaker probes, and dispatches the rows of resumed names. Any number of executors may do so concurrently.
- * Thread-safe.
+ *
+ * <p>The pause of a missing handler stores the end of its timeout as the time of its probe. So the database's clock
+ * decides for all executors, and a restart does not reset the timeout. Thread-safe.
  */
 public final class PauseManager implements AutoCloseable {
 
@@ -151,7 +153,8 @@ public final class PauseManager implements AutoCloseable {
     public void pauseForMissingHandler(Connection connection, String name) throws SQLException {
         Map<String, PauseEntry> names = cache;
         if (names == null || !names.containsKey(name)) {
-            table.pause(connection, name, PauseKind.MISSING, describeMissingHandler(name), null);
+            Duration timeout = waitsWithoutLimit(name) ? null : config.missingHandlerTimeout();
+            table.pause(connection, name, PauseKind.MISSING, describeMissingHandler(name), timeout);
         }
     }
 
@@ -245,6 +248,15 @@ public final class PauseManager implements AutoCloseable {
 
     /** Whether a row without a handler waits for a deployment that has one. */
     public boolean mayWait(String name) {
+        Map<String, PauseEntry> names = Objects.requireNonNullElse(cache, Map.of());
+        return waitsWithoutLimit(name) || !(config.missingHandlerTimeout().isZero() || hasTimedOut(names.get(name)));
+    }
+
+    private static boolean hasTimedOut(@Nullable PauseEntry pause) {
+        return pause != null && pause.kind() == PauseKind.MISSING && pause.probeDue();
+    }
+
+    private boolean waitsWithoutLimit(String name) {
         return config.onMissingHandler() == ExecutorConfig.MissingHandler.WAIT
                 || config.switchedOffReason(name).isPresent();
     }
@@ -315,6 +327,8 @@ public final class PauseManager implements AutoCloseable {
             throws SQLException {
         if (pause.kind() == PauseKind.MISSING && hasEnabledHandler(name)) {
             resumeWithBackoff(connection, name);
+        } else if (hasTimedOut(pause) && !waitsWithoutLimit(name)) {
+            dispatchTimedOut(connection, name);
         } else if (pause.kind() == PauseKind.BROKEN && pause.probe() != null) {
             applyEarlyProbe(connection, name, pause.probe());
         }
@@ -325,6 +339,20 @@ public final class PauseManager implements AutoCloseable {
                     id -> LOG.debug("Dispatched a circuit breaker probe: name={} rowId={}", SafeText.of(name), id));
         }
         connection.commit();
+    }
+
+    /**
+     * Dispatches waiting rows, so that their claims give them up. Only rows of resumed names can be dispatched, so the
+     * pause is lifted and put back in one transaction. The database deletes it a minute after its last row.
+     */
+    private void dispatchTimedOut(Connection connection, String name) throws SQLException {
+        if (table.resume(connection, name, PauseKind.MISSING)
+                && table.dispatchResumed(connection, DISPATCH_BATCH_SIZE) > 0) {
+            String note = describeMissingHandler(name) + "; missing-handler-timeout has passed";
+            table.pause(connection, name, PauseKind.MISSING, note, Duration.ZERO);
+        } else {
+            connection.rollback();
+        }
     }
 
     /** Applies the outcome of a probe that ran before this executor knew of the open circuit breaker. */

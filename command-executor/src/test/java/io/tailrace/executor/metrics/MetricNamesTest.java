@@ -88,6 +88,7 @@ class MetricNamesTest {
         metrics.registerStuckHandlers(() -> 2);
         metrics.intakeRestarted();
         metrics.registerHandlerSets(() -> 1);
+        metrics.registerHasHandlers(true);
         metrics.registerPausedNames("paused", () -> 0);
         metrics.registerUnavailableAge("name", () -> 0);
         metrics.recordDuration("name", Duration.ZERO);

@@ -207,7 +207,13 @@ final class ConfigKeys {
             "executor.on-missing-handler",
             ValueType.oneOf(MissingHandler.class),
             MissingHandler.DEAD,
-            "Treatment of commands without a handler.");
+            "Treatment of commands whose name has had no handler for `missing-handler-timeout`.");
+    static final ConfigKey<Duration> MISSING_HANDLER_TIMEOUT = add(ConfigKey.of(
+                    "executor.missing-handler-timeout",
+                    ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
+                    ExecutorConfig.MISSING_HANDLER_TIMEOUT,
+                    "How long the rows of a name wait for a handler before they become dead letters.")
+            .inheriting("7d, or 0s if `on-missing-handler` is set"));
     static final ConfigKey<String> SWITCHED_OFF = key(
             "executor.switched-off.*",
             ValueType.TEXT,
@@ -259,7 +265,9 @@ final class ConfigKeys {
             "subscriptions.*.on-missing-handler",
             ValueType.oneOf(MissingHandler.class),
             MissingHandler.DEAD,
-            "Treatment of events without a handler.");
+            "Treatment of events whose name has had no handler for `missing-handler-timeout`.");
+    static final ConfigKey<Duration> SUBSCRIPTION_MISSING_HANDLER_TIMEOUT =
+            add(MISSING_HANDLER_TIMEOUT.withPath("subscriptions.*.missing-handler-timeout"));
     static final ConfigKey<String> SUBSCRIPTION_SWITCHED_OFF = key(
             "subscriptions.*.switched-off.*",
             ValueType.TEXT,

@@ -1,6 +1,7 @@
 package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ConfigSection.Value;
+import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
@@ -182,7 +183,19 @@ public final class ConfigReader {
                 switchedOff,
                 section.get(ConfigKeys.EXTERNAL_LEASE),
                 valuesOf(webhooks),
-                new DeadLetterPolicy(section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER), valuesOf(onDeadLetterByName))));
+                new DeadLetterPolicy(section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER), valuesOf(onDeadLetterByName)),
+                readMissingHandlerTimeout(section)));
+    }
+
+    /** A configuration that states {@code on-missing-handler} alone asks for that treatment at once. */
+    private static Duration readMissingHandlerTimeout(ConfigSection section) {
+        ConfigKey<MissingHandler> policy = ConfigKeys.ON_MISSING_HANDLER;
+        ConfigKey<Duration> timeout = ConfigKeys.MISSING_HANDLER_TIMEOUT;
+        if (section.has(timeout.name()) && section.get(policy) == MissingHandler.WAIT) {
+            section.report(timeout.name(), "has no effect with on-missing-handler: wait; remove one of the two");
+        }
+        return section.get(
+                timeout, section.has(policy.name()) ? Duration.ZERO : ExecutorConfig.MISSING_HANDLER_TIMEOUT);
     }
 
     /** Stretches a pattern's delays, so that they never contradict the one delay that a narrower entry sets. */
@@ -219,7 +232,10 @@ public final class ConfigReader {
                 section.get(ConfigKeys.SUBSCRIPTION_WORKERS),
                 retry.get(),
                 section.get(ConfigKeys.SUBSCRIPTION_ON_DEAD_LETTER),
-                new MissingConfig(section.get(ConfigKeys.SUBSCRIPTION_ON_MISSING_HANDLER), switchedOff)));
+                new MissingConfig(
+                        section.get(ConfigKeys.SUBSCRIPTION_ON_MISSING_HANDLER),
+                        switchedOff,
+                        readMissingHandlerTimeout(section))));
     }
 
     private static Value<RedactConfig> readRedact(ConfigSection section) {

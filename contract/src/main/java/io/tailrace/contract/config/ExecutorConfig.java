@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param externalLease how long an external handler's claim lasts without renewal
  * @param webhooks webhooks by command name
  * @param onDeadLetter whether dead commands stop their keys
+ * @param missingHandlerTimeout how long a name waits for a handler before {@link MissingHandler#DEAD} applies
  */
 public record ExecutorConfig(
         int workers,
@@ -33,14 +34,18 @@ public record ExecutorConfig(
         Map<String, String> switchedOff,
         Duration externalLease,
         Map<String, WebhookConfig> webhooks,
-        DeadLetterPolicy onDeadLetter) {
+        DeadLetterPolicy onDeadLetter,
+        Duration missingHandlerTimeout) {
 
     /** The default lease of an external handler. */
     public static final Duration EXTERNAL_LEASE = Duration.ofMinutes(5);
 
+    /** The default wait for a handler. It outlasts restarts and rollouts, and a failed deployment over a holiday. */
+    public static final Duration MISSING_HANDLER_TIMEOUT = Duration.ofDays(7);
+
     /** The treatment of a row that has no registered handler. */
     public enum MissingHandler {
-        /** The row becomes a dead letter at its first attempt. */
+        /** The row becomes a dead letter, once its name has had no handler for the missing-handler timeout. */
         DEAD,
         /** The row waits for an executor that has the handler, without using an attempt. */
         WAIT
@@ -57,6 +62,7 @@ public record ExecutorConfig(
         ConfigKeys.HANDLER_TIMEOUT.validate(handlerTimeout);
         ConfigKeys.EXECUTOR_STOP_TIMEOUT.validate(stopTimeout);
         ConfigKeys.EXTERNAL_LEASE.validate(externalLease);
+        ConfigKeys.MISSING_HANDLER_TIMEOUT.validate(missingHandlerTimeout);
         webhooks.keySet().forEach(ExecutorConfig::requireValidName);
     }
 
@@ -69,6 +75,32 @@ public record ExecutorConfig(
         RowName.command(command).match(name -> true, problem -> {
             throw new IllegalArgumentException("executor.webhooks.%s: %s".formatted(command, problem));
         });
+    }
+
+    /** Creates settings in which {@code onMissingHandler} applies at once. */
+    public ExecutorConfig(
+            int workers,
+            RetryPolicy retry,
+            Map<String, RetryPolicy> retryByName,
+            Duration handlerTimeout,
+            MissingHandler onMissingHandler,
+            Duration stopTimeout,
+            Map<String, String> switchedOff,
+            Duration externalLease,
+            Map<String, WebhookConfig> webhooks,
+            DeadLetterPolicy onDeadLetter) {
+        this(
+                workers,
+                retry,
+                retryByName,
+                handlerTimeout,
+                onMissingHandler,
+                stopTimeout,
+                switchedOff,
+                externalLease,
+                webhooks,
+                onDeadLetter,
+                Duration.ZERO);
     }
 
     /** Creates settings without disabled names or webhooks. */
@@ -116,7 +148,8 @@ public record ExecutorConfig(
                 switchedOff,
                 lease,
                 hooks,
-                onDeadLetter);
+                onDeadLetter,
+                missingHandlerTimeout);
     }
 
     /** Returns a copy with the given dead letter policy. */
@@ -131,7 +164,24 @@ public record ExecutorConfig(
                 switchedOff,
                 externalLease,
                 webhooks,
-                policy);
+                policy,
+                missingHandlerTimeout);
+    }
+
+    /** Returns a copy with the given wait for a missing handler. */
+    public ExecutorConfig withMissingHandlerTimeout(Duration timeout) {
+        return new ExecutorConfig(
+                workers,
+                retry,
+                retryByName,
+                handlerTimeout,
+                onMissingHandler,
+                stopTimeout,
+                switchedOff,
+                externalLease,
+                webhooks,
+                onDeadLetter,
+                timeout);
     }
 
     /** Returns a command's retry policy: by exact name, unversioned name, most specific pattern, or the default. */

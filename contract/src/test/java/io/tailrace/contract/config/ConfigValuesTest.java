@@ -302,12 +302,13 @@ class ConfigValuesTest {
     void executorDefaults() {
         assertThat(DEFAULTS.executor())
                 .isEqualTo(new ExecutorConfig(
-                        8,
-                        RetryPolicy.COMMANDS,
-                        Map.of(),
-                        Duration.ofSeconds(60),
-                        MissingHandler.DEAD,
-                        Duration.ofSeconds(3)));
+                                8,
+                                RetryPolicy.COMMANDS,
+                                Map.of(),
+                                Duration.ofSeconds(60),
+                                MissingHandler.DEAD,
+                                Duration.ofSeconds(3))
+                        .withMissingHandlerTimeout(Duration.ofDays(7)));
     }
 
     @Test

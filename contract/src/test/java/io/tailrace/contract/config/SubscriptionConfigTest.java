@@ -4,6 +4,7 @@ import static io.tailrace.contract.config.ConfigFixture.minimalWith;
 import static io.tailrace.contract.config.ConfigFixture.problems;
 import static io.tailrace.contract.config.ConfigFixture.read;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.SubscriptionConfig.From;
@@ -17,6 +18,20 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class SubscriptionConfigTest {
+
+    @Test
+    void statedTreatmentOfMissingHandlersAppliesAtOnceUnlessItHasTimeout() {
+        TailraceConfig config = read(minimalWith(
+                "executor.on-missing-handler", "dead",
+                "subscriptions.billing.events", List.of("*"),
+                "subscriptions.billing.on-missing-handler", "dead",
+                "subscriptions.billing.missing-handler-timeout", "1h"));
+        assertThat(config.executor().missingHandlerTimeout()).isZero();
+        assertThat(config.subscriptions().get(0).missing().timeout()).hasHours(1);
+        assertThatThrownBy(() -> read(
+                        minimalWith("executor.on-missing-handler", "wait", "executor.missing-handler-timeout", "1h")))
+                .hasMessageContaining("has no effect with on-missing-handler: wait");
+    }
 
     @Test
     void readsDefaultsAndOverrides() {
