@@ -32,17 +32,17 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
 
     /** Returns the topics that the router reads or writes, except destinations. */
     public List<TopicSpec> routerTopics(List<String> subscriptions) {
-        List<TopicSpec> all = new ArrayList<>(List.of(rawEvents(), rawCommands(), operations()));
+        List<TopicSpec> all = new ArrayList<>(List.of(rawEvents(), rawCommands(), operations(), auditFeed()));
         all.addAll(routerOutputTopics(subscriptions));
         return List.copyOf(all);
     }
 
     /**
-     * Returns the topics that the router writes, except destinations and changelogs. The router consumes no rows while
-     * any of them is unwritable.
+     * Returns the topics that the router writes, except destinations, the audit feed and changelogs. The router consumes
+     * no rows while any of them is unwritable.
      */
     public List<TopicSpec> routerOutputTopics(List<String> subscriptions) {
-        List<TopicSpec> all = new ArrayList<>(List.of(commands(), auditFeed()));
+        List<TopicSpec> all = new ArrayList<>(List.of(commands()));
         List.of(Topics.EVENTS, Topics.COMMANDS).forEach(channel -> all.addAll(channelTopics(channel)));
         subscriptions.forEach(channel -> all.addAll(channelTopics(channel)));
         return List.copyOf(all);
@@ -65,11 +65,13 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
     }
 
     /**
-     * Returns the spec for creating a destination. Do not verify against it: the topic's owner chooses the partition
+     * Returns the spec for creating a destination or the audit feed. Do not verify against it: the topic's owner chooses the partition
      * count.
      */
     public TopicSpec destination(String topic) {
-        return retentionSpec(topic, config.rawRetention().toMillis(), config.maxMessageBytes());
+        return topic.equals(topics.auditFeed())
+                ? auditFeed()
+                : retentionSpec(topic, config.rawRetention().toMillis(), config.maxMessageBytes());
     }
 
     /** The topic of captured outbox rows. */

@@ -37,6 +37,7 @@ import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.router.topology.DeadLetterMonitor;
 import io.tailrace.router.topology.DestinationMonitor;
 import io.tailrace.router.topology.DestinationMonitor.MonitoredTopics;
+import io.tailrace.router.topology.DestinationRegistry;
 import io.tailrace.router.topology.HangingTransactionMonitor;
 import io.tailrace.router.topology.IntakeGate;
 import io.tailrace.router.topology.RouterBacklogMonitor;
@@ -289,17 +290,17 @@ public final class OutboxRouter implements Part {
 
     private void startComponents(Admin admin, ReloadableRoutes routes, RouterOffsetInitializer firstOffsets) {
         TopicCatalog catalog = new TopicCatalog(topics, config.topics());
-        Optional<Function<String, TopicSpec>> topicSpecFactory =
-                config.topics().autoCreate() ? Optional.of(catalog::destination) : Optional.empty();
         MonitoredTopics watched = new MonitoredTopics(
                 catalog.routerOutputTopics(config.subscriptionNames()),
-                topicSpecFactory,
+                catalog::destination,
+                config.topics().autoCreate(),
                 config.kafka().bootstrapServers());
         RouterGroupMembership membership = new RouterGroupMembership(admin, config);
         // Use a separate client: a topic creation quota throttles the whole connection.
         Admin creationAdmin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
+        DestinationRegistry registry = register(new DestinationRegistry(config), DestinationRegistry::close);
         DestinationMonitor destinations = register(
-                new DestinationMonitor(admin, watched, keeper(creationAdmin), membership, gate, metrics),
+                new DestinationMonitor(admin, watched, keeper(creationAdmin), registry, membership, gate, metrics),
                 DestinationMonitor::close);
         destinationProblems = destinations::describeUnavailable;
         routeChangeListener = destinations::onRoutesChanged;

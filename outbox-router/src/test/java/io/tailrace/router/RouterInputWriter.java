@@ -84,6 +84,17 @@ final class RouterInputWriter implements AutoCloseable {
         send(topics.retry(channel), headers, key, id);
     }
 
+    /** Sends an executor's reply for a row that failed and is due again at once. */
+    void replyFailed(String channel, String id, String place) {
+        Headers headers = headers(id, "ship-order", id, RecordKind.FAILED)
+                .put(HeaderName.SEQ, place)
+                .put(HeaderName.PLACE, place)
+                .put(HeaderName.TURN, 1)
+                .put(HeaderName.WAIT, 1)
+                .build();
+        send(topics.retry(channel), headers, id, id);
+    }
+
     /** Sends the control message that replays a dead command. */
     void replay(String id, String key, int revision, String place) {
         Headers headers = headers(id, "ship-order", key, RecordKind.CONTROL)
@@ -107,6 +118,7 @@ final class RouterInputWriter implements AutoCloseable {
                 .put(HeaderName.PAYLOAD, "inline");
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // A failed send shows as a missing record.
     private void send(String topic, Headers headers, String key, String payload) {
         producer.send(new ProducerRecord<>(
                 topic,

@@ -141,7 +141,7 @@ class RouterOutageTest {
         write("to.good");
         outlastRetryBudget();
         assertThat(stack.reader().read(ns + ".to.good"))
-                .as("no rows are routed while paused")
+                .as("audited events wait for the feed")
                 .hasSize(before);
         try (Admin admin = stack.admin()) {
             new TopicProvisioner(admin, stack.bootstrapServers(), true)

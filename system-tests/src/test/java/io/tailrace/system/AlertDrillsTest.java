@@ -158,7 +158,7 @@ class AlertDrillsTest {
     void routerBehind() throws Exception {
         Fault fault = workload -> installation
                 .admin
-                .deleteTopics(List.of("shop.audit-feed"))
+                .deleteTopics(List.of("shop.events.dlq"))
                 .all()
                 .get();
         drill("router behind", "TailraceRouterBacklog", "sales", fault, findings -> {

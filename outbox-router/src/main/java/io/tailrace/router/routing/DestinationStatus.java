@@ -8,8 +8,9 @@ import java.util.Objects;
  * @param maxMessageBytes the topic's record size limit, if it is writable
  * @param detail a one-line explanation, if it is not writable
  * @param partitions the partition count, if it is writable
+ * @param topicId Kafka's id of the topic, if it is writable
  */
-public record DestinationStatus(State state, int maxMessageBytes, String detail, int partitions) {
+public record DestinationStatus(State state, int maxMessageBytes, String detail, int partitions, String topicId) {
 
     /** Whether a topic can be written. */
     public enum State {
@@ -25,7 +26,7 @@ public record DestinationStatus(State state, int maxMessageBytes, String detail,
         UNAVAILABLE
     }
 
-    public static final DestinationStatus UNKNOWN = new DestinationStatus(State.UNKNOWN, 0, "not checked yet", 0);
+    public static final DestinationStatus UNKNOWN = new DestinationStatus(State.UNKNOWN, 0, "not checked yet", 0, "");
 
     public DestinationStatus {
         Objects.requireNonNull(state, "state");
@@ -33,10 +34,14 @@ public record DestinationStatus(State state, int maxMessageBytes, String detail,
     }
 
     public static DestinationStatus writable(int maxMessageBytes, int partitions) {
-        return new DestinationStatus(State.WRITABLE, maxMessageBytes, "", partitions);
+        return new DestinationStatus(State.WRITABLE, maxMessageBytes, "", partitions, "");
+    }
+
+    public DestinationStatus withTopicId(String id) {
+        return new DestinationStatus(state, maxMessageBytes, detail, partitions, id);
     }
 
     public static DestinationStatus down(State state, String detail) {
-        return new DestinationStatus(state, 0, detail, 0);
+        return new DestinationStatus(state, 0, detail, 0, "");
     }
 }

@@ -172,11 +172,20 @@ public final class RoutingDecider {
         if (rejection.isPresent()) {
             return retryOrDeadLetter(rejection.get().reason(), rejection.get().message(), route.retry(), context);
         }
+        // Looked up first, so that the feed is checked together with a new destination.
+        String feed = context.routes().auditFeed();
+        DestinationStatus feedStatus = route.audited() ? destinations.of(feed) : null;
         for (Target target : targets) {
-            Optional<RoutingDecision> wait = checkAvailability(target, route.retry(), context);
+            Optional<RoutingDecision> wait =
+                    checkAvailability(target.record().topic(), target.destination(), route.retry(), context);
             if (wait.isPresent()) {
                 return wait.get();
             }
+        }
+        Optional<RoutingDecision> feedWait =
+                feedStatus == null ? Optional.empty() : checkAvailability(feed, feedStatus, route.retry(), context);
+        if (feedWait.isPresent()) {
+            return feedWait.get();
         }
         List<OutgoingRecord> records = new ArrayList<>(targets.size());
         for (Target target : targets) {
@@ -204,9 +213,9 @@ public final class RoutingDecider {
                 : Optional.empty();
     }
 
-    private Optional<RoutingDecision> checkAvailability(Target target, RetryPolicy policy, AttemptContext context) {
-        DestinationStatus.State state = target.destination().state();
-        String topic = target.record().topic();
+    private Optional<RoutingDecision> checkAvailability(
+            String topic, DestinationStatus destination, RetryPolicy policy, AttemptContext context) {
+        DestinationStatus.State state = destination.state();
         if (state == DestinationStatus.State.UNKNOWN) {
             return Optional.of(new Wait(context.now() + destinations.recheckDelayMillis(topic), topic, false));
         }

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * Checks in the background whether the router's output topics are writable, and creates missing destinations.
  *
  * <p>Stream threads read the cached result and never wait for the network. A destination is checked on first use and
- * then every second while it is in use. If it is deleted or forbidden, only its own rows wait. Tailrace's own topics
- * are always checked; the {@link IntakeGate} pauses consumption while one of them is unwritable or Kafka is
+ * then every second while it is in use. If it is deleted or forbidden, only its own rows wait. The audit feed
+ * counts as a destination of the audited events. The topics that all routing depends on are always checked; the {@link IntakeGate} pauses consumption while one of them is unwritable or Kafka is
  * unreachable. Thread-safe.
  */
 public final class DestinationMonitor implements DestinationLookup, AutoCloseable {
@@ -59,12 +59,14 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
      *
      * @param internalTopics topics that all routing depends on; never recreated, because an operator must learn that their data is
      *     lost
-     * @param specFactory returns the spec of a destination; empty if automatic creation is off
+     * @param specFactory returns the spec of a destination
+     * @param autoCreate whether to create missing destinations
      * @param bootstrapServers used in the commands that error messages suggest
      */
     public record MonitoredTopics(
             Collection<TopicSpec> internalTopics,
-            Optional<Function<String, TopicSpec>> specFactory,
+            Function<String, TopicSpec> specFactory,
+            boolean autoCreate,
             String bootstrapServers) {}
 
     /** The cached state of a destination that is in use. */
@@ -81,7 +83,9 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     private final TopicWritabilityCheck check;
     private final Map<String, TopicSpec> internalTopics;
     private final String bootstrapServers;
-    private final Optional<Function<String, TopicSpec>> specFactory;
+    private final Function<String, TopicSpec> specFactory;
+    private final boolean autoCreate;
+    private final DestinationRegistry registry;
     private final TopicProvisioner provisioner;
     private final RouterGroupMembership membership;
     private final IntakeGate gate;
@@ -105,6 +109,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
             Admin admin,
             MonitoredTopics monitored,
             TopicProvisioner provisioner,
+            DestinationRegistry registry,
             RouterGroupMembership membership,
             IntakeGate gate,
             RouterMetrics metrics) {
@@ -113,6 +118,8 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
                 .collect(Collectors.toUnmodifiableMap(TopicSpec::name, spec -> spec));
         this.bootstrapServers = monitored.bootstrapServers();
         this.specFactory = monitored.specFactory();
+        this.autoCreate = monitored.autoCreate();
+        this.registry = registry;
         this.provisioner = provisioner;
         this.membership = membership;
         this.gate = gate;
@@ -157,6 +164,10 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     /** Returns the tracker to which the producers report rejected records. */
     RejectionTracker rejections() {
         return rejections;
+    }
+
+    DestinationRegistry registry() {
+        return registry;
     }
 
     IntakeGate gate() {
@@ -265,15 +276,16 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         }
         boolean requested = tracked.requested;
         tracked.requested = false;
-        if (state.state() != State.MISSING) {
+        if (state.state() == State.WRITABLE && !registry.admit(topic, state, checkRequests::release)) {
+            transition(topic, tracked, DestinationStatus.UNKNOWN);
+        } else if (state.state() != State.MISSING) {
             transition(topic, tracked, state);
-        } else if (specFactory.isEmpty()) {
-            transition(
-                    topic,
-                    tracked,
-                    DestinationStatus.down(State.MISSING, "topic is missing and topics.auto-create is off: create it"));
+        } else if (!autoCreate) {
+            String problem = "topic is missing and topics.auto-create is off: create it, for example with "
+                    + specFactory.apply(topic).createCommand(bootstrapServers);
+            transition(topic, tracked, DestinationStatus.down(State.MISSING, problem));
         } else if (requested && !tracked.isBeingCreated) {
-            createTopic(topic, tracked, specFactory.get());
+            createTopic(topic, tracked);
         } else if (tracked.observed.state() == State.WRITABLE) {
             // Recreate a deleted topic only when a row needs it, or its owner could never delete it.
             transition(topic, tracked, DestinationStatus.UNKNOWN);
@@ -282,9 +294,9 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     }
 
     /** Asynchronous, so that a slow creation does not delay the checks of other topics. */
-    private void createTopic(String topic, TrackedDestination tracked, Function<String, TopicSpec> toSpec) {
+    private void createTopic(String topic, TrackedDestination tracked) {
         tracked.isBeingCreated = true;
-        provisioner.createAsync(toSpec.apply(topic), CREATE_TIMEOUT).whenComplete((ignored, error) -> {
+        provisioner.createAsync(specFactory.apply(topic), CREATE_TIMEOUT).whenComplete((ignored, error) -> {
             tracked.isBeingCreated = false;
             if (error == null) {
                 // Check the new topic at once.

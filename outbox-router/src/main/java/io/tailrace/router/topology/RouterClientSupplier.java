@@ -31,12 +31,14 @@ import org.apache.kafka.streams.processor.internals.StreamsPartitionAssignor;
  *
  * @param gate pauses the consumers during outages
  * @param rejections receives the producers' send failures
+ * @param destinations chooses the partitions of routed events
  * @param failureHandler delays a replacement thread before it joins the group
  * @param offsetInitializer initializes topics that are added while the group has members
  */
 record RouterClientSupplier(
         IntakeGate gate,
         RejectionTracker rejections,
+        DestinationRegistry destinations,
         StreamThreadFailureHandler failureHandler,
         RouterOffsetInitializer offsetInitializer,
         TailraceConfig config)
@@ -56,7 +58,12 @@ record RouterClientSupplier(
             // The size of a compressed batch is only estimated, so it could still take several records.
             effective.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         }
-        return new RouterProducer(effective, tracker, new KeyPartitions(config), offsetInitializer.journal());
+        return new RouterProducer(effective, tracker, new KeyPartitions(config), offsetInitializer.journal()) {
+            @Override
+            public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
+                return super.send(destinations.assign(record), callback);
+            }
+        };
     }
 
     @Override
@@ -88,7 +95,7 @@ record RouterClientSupplier(
      * error by rebuilding only some tasks, and the others would go on as if their records were written. This producer
      * therefore reports no error as retriable.
      */
-    static final class RouterProducer extends ByteProducer {
+    static class RouterProducer extends ByteProducer {
 
         private final RejectionTracker.ProducerTracker tracker;
         private final KeyPartitions partitions;

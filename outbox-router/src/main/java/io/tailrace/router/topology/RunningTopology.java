@@ -77,7 +77,12 @@ public final class RunningTopology implements AutoCloseable {
                     RouterTopology.build(dependencies),
                     settings,
                     new RouterClientSupplier(
-                            gate, destinations.rejections(), failureHandler, offsetInitializer, config),
+                            gate,
+                            destinations.rejections(),
+                            destinations.registry(),
+                            failureHandler,
+                            offsetInitializer,
+                            config),
                     new MonotonicTime(Time.SYSTEM));
         } catch (StreamsException e) {
             throw stateDirectory.translateError(e);

@@ -108,8 +108,9 @@ final class TopicWritabilityCheck {
             }
         }
         return DestinationStatus.writable(
-                intSetting(config, TopicConfig.MAX_MESSAGE_BYTES_CONFIG, 0),
-                description.partitions().size());
+                        intSetting(config, TopicConfig.MAX_MESSAGE_BYTES_CONFIG, 0),
+                        description.partitions().size())
+                .withTopicId(description.topicId().toString());
     }
 
     private DestinationStatus forbidden(String topic, String action, String operation) {

@@ -1,0 +1,94 @@
+package io.tailrace.router;
+
+import static io.tailrace.router.RouterWithTopics.KEYS;
+import static io.tailrace.router.RouterWithTopics.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.GroupOffsetInitializer;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.RecordedDestinations;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests a running router whose destinations or audit feed are deleted or gain partitions. */
+@RealParts
+class DestinationChangesTest {
+
+    @TempDir(cleanup = CleanupMode.ALWAYS)
+    Path state;
+
+    @Test
+    void destinationIsRecordedBeforeItsFirstEventAndAuditFeedIsRecreated(Stack stack) {
+        try (RouterWithTopics shop = new RouterWithTopics(stack, state, true)) {
+            shop.delete("audit-feed");
+            shop.route("sales");
+
+            assertThat(new RecordedDestinations(shop.config).read()).containsOnlyKeys(shop.topic("sales"));
+            stack.reader().awaitCount(KEYS, TIMEOUT, shop.topic("audit-feed"));
+            shop.assertNoThreadFailed();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void onlyAuditedEventsWaitForTheAuditFeed(Stack stack) {
+        try (RouterWithTopics shop = new RouterWithTopics(stack, state, false)) {
+            shop.delete("audit-feed");
+            shop.input.event("audited", "sales.changed", "other");
+            shop.awaitHealthDetail("--create --topic " + shop.topic("audit-feed"));
+
+            shop.route("stock");
+            assertThat(stack.reader().read(shop.topic("sales"))).isEmpty();
+
+            shop.create(List.of(shop.catalog.auditFeed()));
+            stack.reader().awaitCount(1, TIMEOUT, shop.topic("sales"));
+            stack.reader().awaitCount(1, TIMEOUT, shop.topic("audit-feed"));
+            shop.assertNoThreadFailed();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void subscribedDestinationGrowsOnlyToMultiples(Stack stack) {
+        try (RouterWithTopics shop = new RouterWithTopics(stack, state, true)) {
+            shop.route("sales");
+            shop.route("stock");
+            // A subscription that the router's configuration lacks.
+            new GroupOffsetInitializer(
+                            shop.admin, shop.config, shop.config.namespace().executorGroup("billing", "shop"))
+                    .ensureOffsets(List.of(shop.topic("sales")));
+
+            assertUsesPartitions(shop, "stock", 4, 4);
+            assertUsesPartitions(shop, "sales", 4, 3);
+            assertUsesPartitions(shop, "sales", 7, 6);
+            assertUsesPartitions(shop, "sales", 9, 6);
+            assertUsesPartitions(shop, "sales", 12, 12);
+            shop.assertNoThreadFailed();
+        }
+    }
+
+    private static void assertUsesPartitions(RouterWithTopics shop, String context, int count, int used) {
+        String topic = shop.topic(context);
+        AdminCalls.await(shop.admin
+                .createPartitions(Map.of(topic, NewPartitions.increaseTo(count)))
+                .all());
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(new RecordedDestinations(shop.config).read())
+                        .hasEntrySatisfying(
+                                topic, each -> assertThat(each.partitions()).isEqualTo(count)));
+        // The router uses the count a moment after it has written the record.
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(shop.route(context))
+                        .allMatch(record -> record.partition() == KeyPartitions.partitionFor(record.key(), used)));
+    }
+}
