@@ -1,9 +1,9 @@
 #!/bin/sh
 # Tests a rolling upgrade from a release to this working tree. Takes a few minutes and needs the Git history.
-#     system-tests/with-release.sh [commit]      by default release 0.1.0
+#     system-tests/with-release.sh [commit]      by default the last release; docs/run/upgrade.md lists them
 set -e
 cd "$(dirname "$0")/.."
-release=${1:-e631bd6}
+release=${1:-90d4e0b}
 built=$PWD/system-tests/target/release-$release
 if [ ! -d "$built/cli/target/tailrace/lib" ]; then
     mkdir -p "$built"

@@ -17,15 +17,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Upgrades schemas that were created from the SQL files of release 0.1.0. */
+/** Upgrades schemas that were created from the SQL files of the releases. */
 @RealParts
 class UpgradeTest {
 
-    private static final int RELEASED_VERSION = 11;
+    /** The last schema version of release 0.1.0. Later ones are those of 0.2.0. */
+    private static final int FIRST_RELEASE = 11;
 
     /** @param version the last applied version; below 11 simulates an interrupted migration */
     @ParameterizedTest
-    @CsvSource({"INBOX, 11, false", "ALL, 11, false", "ALL, 11, true", "ALL, 4, false"})
+    @CsvSource({
+        "INBOX, 11, false",
+        "ALL, 11, false",
+        "ALL, 11, true",
+        "ALL, 4, false",
+        "INBOX, 13, false",
+        "ALL, 13, false",
+        "ALL, 13, true"
+    })
     void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
         Ownership ownership = SchemaTestDatabase.ownership(stack);
         SqlTemplate template = PartitionedOutbox.template(TableNames.DEFAULT, ownership);
@@ -44,7 +53,8 @@ class UpgradeTest {
             if (partitioned) {
                 SchemaJdbc.run(
                         connection,
-                        template.fill(readReleasedFile("publication") + readReleasedFile("partition_outbox")));
+                        template.fill(readReleasedFile(version, "publication")
+                                + readReleasedFile(version, "partition_outbox")));
             }
             connection.setAutoCommit(true);
             Schema.migrate(connection, TableNames.DEFAULT, scope, ownership);
@@ -65,7 +75,7 @@ class UpgradeTest {
                 "GRANT CREATE ON DATABASE " + stack.database() + " TO " + owner);
         try (Connection connection = stack.connect()) {
             SchemaJdbc.run(connection, "SET ROLE " + owner);
-            installRelease(connection, Scope.ALL, RELEASED_VERSION);
+            installRelease(connection, Scope.ALL, FIRST_RELEASE);
             SchemaJdbc.run(connection, """
                     GRANT USAGE ON SCHEMA tailrace TO %1$s;
                     GRANT INSERT ON tailrace.outbox TO %1$s;
@@ -98,11 +108,16 @@ class UpgradeTest {
     }
 
     private static void installRelease(Connection connection, Scope scope, int version) throws Exception {
+        if (version > FIRST_RELEASE) {
+            SchemaJdbc.run(connection, readReleasedFile(version, scope.name()));
+            return;
+        }
         SqlTemplate template = SqlTemplate.of(TableNames.DEFAULT);
-        SchemaJdbc.run(connection, "CREATE SCHEMA tailrace;" + template.fill(readReleasedFile("schema_version")));
+        SchemaJdbc.run(
+                connection, "CREATE SCHEMA tailrace;" + template.fill(readReleasedFile(version, "schema_version")));
         for (Migration migration : Migration.of(scope)) {
             if (migration.kind() != Migration.Kind.REPEATABLE && migration.version() <= version) {
-                String text = readReleasedFile(migration.name());
+                String text = readReleasedFile(version, migration.name());
                 SchemaJdbc.run(connection, template.fill(text));
                 SchemaJdbc.run(
                         connection,
@@ -112,8 +127,9 @@ class UpgradeTest {
         }
     }
 
-    private static String readReleasedFile(String name) throws IOException {
-        try (FileSystem files = FileSystems.newFileSystem(Path.of("src/test/resources/schema-0.1.0.zip"))) {
+    private static String readReleasedFile(int version, String name) throws IOException {
+        String release = version > FIRST_RELEASE ? "0.2.0" : "0.1.0";
+        try (FileSystem files = FileSystems.newFileSystem(Path.of("src/test/resources/schema-" + release + ".zip"))) {
             return Files.readString(files.getPath(name + ".sql"));
         }
     }

@@ -11,7 +11,6 @@ import io.tailrace.contract.record.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +23,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.tools.Diagnostic;
 import javax.tools.DiagnosticCollector;
 import javax.tools.JavaCompiler;
@@ -117,12 +115,12 @@ class DocumentsTest {
                     .forEach(link ->
                             linked.add(document.resolveSibling(link.group(1)).normalize()));
         }
-        assertThat(linked).containsAll(files("docs", ".*\\.md"));
+        assertThat(linked).containsAll(RepositoryFiles.find("docs", ".*\\.md"));
     }
 
     @Test
     void codeRefersToExistingPagesByPath() throws IOException {
-        for (Path file : files("", ".*\\.(java|sql|xml|ya?ml|sh|properties)|tailrace|run|Dockerfile")) {
+        for (Path file : RepositoryFiles.find("", ".*\\.(java|sql|xml|ya?ml|sh|properties)|tailrace|run|Dockerfile")) {
             String text = Files.readString(file);
             if (text.contains("docs/") || text.contains("ecision")) {
                 assertThat(DECISION_NUMBER.matcher(text).find())
@@ -140,7 +138,7 @@ class DocumentsTest {
         String reference = Files.readString(RepositoryFiles.path("docs/reference/metrics.md"));
         assertThat(RepositoryFiles.yaml("deploy/alerts.yml").findValuesAsText("expr"))
                 .isNotEmpty();
-        for (Path file : files("", ".*\\.md|alerts(\\.test)?\\.yml|dashboard\\.json")) {
+        for (Path file : RepositoryFiles.find("", ".*\\.md|alerts(\\.test)?\\.yml|dashboard\\.json")) {
             assertThat(matches(METRIC, file))
                     .map(metric -> "`" + metric.group(1) + "`")
                     .as("metrics in %s", file)
@@ -198,23 +196,7 @@ class DocumentsTest {
     }
 
     private static List<Path> documents() throws IOException {
-        return files("", ".*\\.md");
-    }
-
-    /** Finds files by name below a directory, without entering build output or hidden data directories. */
-    private static List<Path> files(String directory, String names) throws IOException {
-        List<Path> found = new ArrayList<>();
-        try (Stream<Path> entries = Files.list(RepositoryFiles.path(directory))) {
-            for (Path entry : entries.toList()) {
-                String name = entry.getFileName().toString();
-                if (Files.isRegularFile(entry) && name.matches(names)) {
-                    found.add(entry);
-                } else if (Files.isDirectory(entry) && !name.matches("target|node_modules|\\.(?!ci$).*")) {
-                    found.addAll(files(entry.toString(), names));
-                }
-            }
-        }
-        return found;
+        return RepositoryFiles.find("", ".*\\.md");
     }
 
     private static List<MatchResult> matches(Pattern pattern, Path document) throws IOException {

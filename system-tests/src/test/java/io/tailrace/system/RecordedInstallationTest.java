@@ -41,8 +41,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that this build finishes the rows stored by an earlier release, once each and in key order. The archive has
- * rows in every state. It was created by running {@link #record} on release 0.1.0 (commit e631bd6).
+ * Tests that this build finishes the rows stored by an earlier release, once each and in key order. Each archive has
+ * rows in every state, and was created by running {@link #record} on its release.
  */
 @RealParts
 class RecordedInstallationTest {
@@ -62,7 +62,12 @@ class RecordedInstallationTest {
 
     /** @param migrated false when the parts are upgraded before the schema */
     @ParameterizedTest
-    @CsvSource({"installation-0.1.0.zip.gz, true", "installation-0.1.0.zip.gz, false"})
+    @CsvSource({
+        "installation-0.1.0.zip.gz, true",
+        "installation-0.1.0.zip.gz, false",
+        "installation-0.2.0.zip.gz, true",
+        "installation-0.2.0.zip.gz, false"
+    })
     void everyRowArrivesOnce(String recorded, boolean migrated, Stack stack) throws Exception {
         try (InputStream file =
                         Objects.requireNonNull(RecordedInstallationTest.class.getResourceAsStream("/" + recorded));
@@ -91,7 +96,7 @@ class RecordedInstallationTest {
         }
     }
 
-    /** Points the recorded position at the WAL of the test's database. All other fields stay as recorded. */
+    /** Points the recorded position at the WAL and the publication of the test's database. All other fields stay as recorded. */
     private static void movePosition(TestApplication app, String bootstrapServers) throws Exception {
         var last = TopicReader.on(bootstrapServers).read(ArchivedInstallation.NAME + ".positions").stream()
                 .reduce((before, after) -> after)
@@ -103,6 +108,12 @@ class RecordedInstallationTest {
                 .put("txId", 0)
                 .put("lsn", "0/0")
                 .put("index", 0);
+        if (position.has("publicationVersion")) {
+            position.put("publicationVersion", app.queryString("""
+                    SELECT format('%s/%s ', pubowner, xmin)
+                        || (SELECT string_agg(format('%s/%s', oid, xmin), ' ' ORDER BY prrelid) FROM pg_publication_rel)
+                    FROM pg_publication"""));
+        }
         try (var producer = new KafkaProducer<>(
                 Map.<String, Object>of("bootstrap.servers", bootstrapServers),
                 new ByteArraySerializer(),

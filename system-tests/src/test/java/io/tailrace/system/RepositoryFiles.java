@@ -7,12 +7,15 @@ import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.stream.Stream;
 
 /** Reads files relative to the repository root, regardless of the working directory. */
-final class RepositoryFiles {
+public final class RepositoryFiles {
 
     private static final Path ROOT = findRoot();
 
@@ -50,5 +53,21 @@ final class RepositoryFiles {
             }
         }
         return directory;
+    }
+
+    /** Finds files by name below a directory, without entering build output or hidden data directories. */
+    public static List<Path> find(String directory, String names) throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (Stream<Path> entries = Files.list(path(directory))) {
+            for (Path entry : entries.toList()) {
+                String name = entry.getFileName().toString();
+                if (Files.isRegularFile(entry) && name.matches(names)) {
+                    found.add(entry);
+                } else if (Files.isDirectory(entry) && !name.matches("target|node_modules|\\.(?!ci$).*")) {
+                    found.addAll(find(entry.toString(), names));
+                }
+            }
+        }
+        return found;
     }
 }

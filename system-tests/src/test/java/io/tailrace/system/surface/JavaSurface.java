@@ -1,9 +1,14 @@
 package io.tailrace.system.surface;
 
+import io.tailrace.console.ConsoleServlet;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.FastPath;
 import io.tailrace.operations.upkeep.Upkeep;
+import io.tailrace.runtime.Tailrace;
+import io.tailrace.spring.PayloadWriter;
+import io.tailrace.spring.SpringTransactions;
+import io.tailrace.spring.TailraceTemplate;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -31,10 +36,26 @@ import org.junit.platform.commons.support.ReflectionSupport;
  */
 final class JavaSurface {
 
-    private static final List<String> PACKAGES =
-            List.of("io.tailrace.client", "io.tailrace.executor.handler", "io.tailrace.testing");
-    private static final List<Class<?>> ENTRY_POINTS =
-            List.of(CommandExecutor.class, FastPath.class, Upkeep.class, ConfigReader.class);
+    private static final List<String> PACKAGES = List.of(
+            "io.tailrace.client",
+            "io.tailrace.executor.handler",
+            "io.tailrace.executor.payload",
+            "io.tailrace.jackson3",
+            "io.tailrace.spring.test",
+            "io.tailrace.testing");
+    private static final List<Class<?>> ENTRY_POINTS = List.of(
+            CommandExecutor.class,
+            FastPath.class,
+            Upkeep.class,
+            ConfigReader.class,
+            Tailrace.class,
+            TailraceTemplate.class,
+            PayloadWriter.class,
+            SpringTransactions.class,
+            ConsoleServlet.class);
+    /** Classes that users name in a command or a configuration file, but do not call. */
+    private static final List<String> NAMED = List.of(
+            "io.tailrace.cli.Tailrace", "io.tailrace.connect.CaptureConnector", "io.tailrace.connect.ProducerObserver");
 
     private static final Pattern PACKAGE_NAME = Pattern.compile("\\b(?:[a-z][a-z0-9_]*\\.)+(?=[A-Z])");
     private static final Pattern TAILRACE_TYPE = Pattern.compile("io\\.tailrace\\.[\\w.$]+");
@@ -44,7 +65,7 @@ final class JavaSurface {
     private static final Set<Class<?>> IMPLICIT_SUPERTYPES = Set.of(Enum.class, Record.class);
     /** Packages whose types appear in public signatures, but which applications neither create nor read. */
     private static final Set<String> INTERNAL_PACKAGES =
-            Set.of("io.tailrace.contract.header", "io.tailrace.contract.redact");
+            Set.of("io.tailrace.contract.header", "io.tailrace.contract.redact", "io.tailrace.console.web");
 
     private final Set<String> lines = new TreeSet<>();
     private final Set<Class<?>> seen = new HashSet<>();
@@ -52,7 +73,7 @@ final class JavaSurface {
 
     private JavaSurface() {}
 
-    static Set<String> lines() {
+    static Set<String> lines() throws ClassNotFoundException {
         JavaSurface types = new JavaSurface();
         for (String name : PACKAGES) {
             ReflectionSupport.findAllClassesInPackage(name, type -> true, type -> true)
@@ -61,6 +82,9 @@ final class JavaSurface {
         ENTRY_POINTS.forEach(types::enqueue);
         while (!types.pending.isEmpty()) {
             types.add(types.pending.remove());
+        }
+        for (String name : NAMED) {
+            types.lines.add(name + ": " + kind(Class.forName(name)));
         }
         return types.lines;
     }

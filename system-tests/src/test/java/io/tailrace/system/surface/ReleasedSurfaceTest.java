@@ -1,14 +1,23 @@
 package io.tailrace.system.surface;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
+import io.tailrace.system.RepositoryFiles;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.ReleasedSurface;
 import io.tailrace.testkit.Stack;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,6 +30,29 @@ class ReleasedSurfaceTest {
     @Test
     void java() throws Exception {
         ReleasedSurface.of("java").assertCompatible(JavaSurface.lines());
+    }
+
+    @Test
+    void javaCoversEveryClassThatManualOrExamplesName() throws Exception {
+        Set<String> covered = JavaSurface.lines();
+        Pattern className = Pattern.compile("io\\.tailrace(?:\\.[a-z0-9]+)+\\.[A-Z]\\w+");
+        Set<String> named = new TreeSet<>();
+        for (String directory : List.of("docs/use", "docs/run", "examples", "connect-config", "deploy")) {
+            for (Path file : RepositoryFiles.find(directory, ".*\\.(md|java|json|properties|ya?ml)")) {
+                className.matcher(Files.readString(file)).results().forEach(found -> named.add(found.group()));
+            }
+        }
+
+        assertThat(named)
+                .isNotEmpty()
+                .allSatisfy(name -> assertThat(covered)
+                        .withFailMessage("Users are told to use %s: add it to JavaSurface", name)
+                        .anyMatch(line -> line.startsWith(name + ": ")));
+    }
+
+    @Test
+    void integrations() throws Exception {
+        ReleasedSurface.of("integrations").assertCompatible(IntegrationSurface.lines());
     }
 
     @Test
