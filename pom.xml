@@ -71,10 +71,9 @@
     <houses>strict</houses>
 
     <!-- The delivery guarantees depend on these libraries. Run the crash tests after any upgrade. -->
-    <debezium.version>3.6.1.Final</debezium.version>
-    <!-- Applies to all Kafka artifacts. Debezium 3.6.1 declares 4.3.0, where Streams leaks RocksDB memory when a task
-         closes. With 4.4, Debezium does not start because the Sanitizer class has moved. -->
-    <kafka.version>4.3.1</kafka.version>
+    <debezium.version>3.7.1.Final</debezium.version>
+    <!-- Applies to all Kafka artifacts. PartLibraries lists the release lines of both that a start accepts. -->
+    <kafka.version>4.4.0</kafka.version>
     <rocksdb.version>10.1.3</rocksdb.version>
     <postgresql.version>42.7.13</postgresql.version>
     <hikaricp.version>7.0.2</hikaricp.version>
@@ -93,7 +92,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version>
     <!-- Must match the log4j-api version of kafka-server. -->
-    <log4j.version>2.25.4</log4j.version>
+    <log4j.version>2.25.5</log4j.version>
 
     <!-- Embedded PostgreSQL and the libraries that unpack it -->
     <postgres.version>18.6.0</postgres.version>
@@ -713,7 +712,7 @@
                 </requireMavenVersion>
                 <dependencyConvergence/>
                 <bannedDependencies>
-                  <message>All Kafka artifacts must have version ${kafka.version}. Debezium ${debezium.version} does not start with 4.4.</message>
+                  <message>All Kafka artifacts must have version ${kafka.version}. The router and the embedded broker use their internals.</message>
                   <excludes>
                     <exclude>org.apache.kafka:*</exclude>
                   </excludes>

@@ -4,6 +4,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.IneffectiveSettings;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -12,6 +13,7 @@ import io.tailrace.engine.EngineHooks;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.publish.RecordSink;
+import io.tailrace.runtime.parts.PartLibraries;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -90,11 +92,9 @@ public final class CaptureTask extends SourceTask {
 
     private static void requireSupportedWorker() {
         try {
-            Class.forName("org.apache.kafka.common.utils.Sanitizer");
-        } catch (ClassNotFoundException e) {
-            throw new ConnectException(
-                    "Debezium 3.6 does not run on Kafka Connect 4.4 or later. Use a 4.3 worker, or `tailrace run engine`",
-                    e);
+            PartLibraries.requireWorker(SourceTask.class.getClassLoader());
+        } catch (StartRefused e) {
+            throw new ConnectException(e.getMessage(), e);
         }
     }
 

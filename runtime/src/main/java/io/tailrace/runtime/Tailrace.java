@@ -16,6 +16,7 @@ import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.config.SettingWarnings;
 import io.tailrace.runtime.config.TextFile;
 import io.tailrace.runtime.parts.ConfigReloader;
+import io.tailrace.runtime.parts.PartLibraries;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.runtime.parts.RunningParts;
 import java.nio.file.Path;

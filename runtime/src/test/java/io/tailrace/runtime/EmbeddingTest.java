@@ -20,9 +20,6 @@ import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -85,21 +82,6 @@ class EmbeddingTest {
         assertThatThrownBy(() -> Tailrace.builder(properties))
                 .isInstanceOf(InvalidConfigException.class)
                 .hasMessageContaining("workers");
-    }
-
-    @Test
-    void refusesMissingPartsAndOtherKafkaVersions(@TempDir Path jar) throws Exception {
-        try (var loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, null)) {
-            assertThatThrownBy(() -> PartLibraries.require(PartType.ROUTER, loader))
-                    .hasMessageContaining("io.tailrace:outbox-router");
-            Files.createFile(
-                    Files.createDirectories(jar.resolve("io/tailrace/engine")).resolve("CdcEngine.class"));
-            Files.writeString(
-                    Files.createDirectory(jar.resolve("kafka")).resolve("kafka-version.properties"), "version=3.9.2");
-            assertThatThrownBy(() -> PartLibraries.require(PartType.ENGINE, loader))
-                    .hasMessageContaining("set kafka.version");
-            PartLibraries.require(PartType.EXECUTOR, loader);
-        }
     }
 
     @Test

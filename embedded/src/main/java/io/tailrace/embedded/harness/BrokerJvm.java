@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import org.apache.kafka.common.utils.Exit;
+import org.apache.kafka.common.utils.internals.Exit;
 
 /** An embedded broker in a child JVM. After a kill it restarts on the same port and data. Not thread-safe. */
 public class BrokerJvm implements AutoCloseable {
