@@ -238,6 +238,21 @@ tests:
               runbook: runbooks/TailraceSlotLarge.md
       - {alertname: TailraceSlotLarge, eval_time: 16m}
 
+  - name: the trigger of a moved table is disabled, and the table is attached again
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_engine_moved_tables_broken{slot="shop",instance="a"}', values: NaN 0x3 1x4 0x4}
+    alert_rule_test:
+      - {alertname: TailraceMovedTableBroken, eval_time: 4m}
+      - alertname: TailraceMovedTableBroken
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, slot: shop}
+            exp_annotations:
+              summary: A table that slot shop took over from Debezium is not published, or has missed rows.
+              runbook: runbooks/TailraceMovedTableBroken.md
+      - {alertname: TailraceMovedTableBroken, eval_time: 12m}
+
   - name: the engine exits after one sample
     interval: 1m
     input_series:

@@ -62,6 +62,12 @@ groups:
         annotations:
           summary: Slot {{ $labels.slot }} has lost its standby engine.
           runbook: runbooks/TailraceNoStandby.md
+      - alert: TailraceMovedTableBroken
+        expr: max by (namespace, slot) (tailrace_engine_moved_tables_broken) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A table that slot {{ $labels.slot }} took over from Debezium is not published, or has missed rows.
+          runbook: runbooks/TailraceMovedTableBroken.md
 
   - name: tailrace-slot
     rules:

@@ -63,8 +63,6 @@ public final class CdcEngine implements Part {
     /** Exit code of a process that was halted because Debezium did not stop. The process should be restarted. */
     public static final int HALT_STATUS = 70;
 
-    private static final Runnable HALT = () -> Runtime.getRuntime().halt(HALT_STATUS);
-
     private final TailraceConfig config;
     private final EngineMetrics metrics;
     private final EngineHooks hooks;
@@ -99,7 +97,7 @@ public final class CdcEngine implements Part {
 
     /** Creates an engine that also reports each step of each batch to a listener. */
     public CdcEngine(TailraceConfig config, MeterRegistry registry, Clock clock, BatchListener listener) {
-        this(config, registry, clock, new EngineHooks(HALT, listener, Optional.empty()));
+        this(config, registry, clock, new EngineHooks(CdcEngine::haltJvm, listener, Optional.empty()));
     }
 
     /** Creates an engine with a custom {@linkplain EngineHooks#halt action} for the case that Debezium does not stop. */
@@ -121,7 +119,8 @@ public final class CdcEngine implements Part {
         this.slotMonitor = new SlotMonitor(connections, preflight, clock);
         this.progress = new CaptureProgress(clock, slotMonitor::stats);
         this.state = new EngineState(config.slot(), config.engine(), progress, minStallTimeout);
-        this.metrics = new EngineMetrics(registry, config.slot(), progress, state::health);
+        this.metrics = new EngineMetrics(registry, config.slot(), progress, this::ownHealth);
+        metrics.watchMovedTables(slotMonitor.movedTables()::count);
         this.candidate = new SlotLease.Candidate(connections, config.slot());
         this.standbyCheck = new StandbyCheck(config, source, hooks.producer());
         this.supervisor = new Thread(this::supervise, "tailrace-engine-" + config.slot());
@@ -155,7 +154,11 @@ public final class CdcEngine implements Part {
 
     @Override
     public Health health() {
-        return standbyCheck.addResult(state.health());
+        return standbyCheck.addResult(ownHealth());
+    }
+
+    private Health ownHealth() {
+        return slotMonitor.movedTables().addResult(state.health());
     }
 
     @Override
@@ -348,6 +351,10 @@ public final class CdcEngine implements Part {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private static void haltJvm() {
+        Runtime.getRuntime().halt(HALT_STATUS);
     }
 
     private void haltNow(String component) {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -47,6 +48,7 @@ public final class EngineMetrics {
     private final Supplier<Health> health;
 
     private volatile boolean leaseHeld;
+    private volatile Supplier<OptionalInt> brokenMovedTables = OptionalInt::empty;
 
     EngineMetrics(MeterRegistry registry, String slot, CaptureProgress progress, Supplier<Health> health) {
         this.progress = progress;
@@ -109,6 +111,14 @@ public final class EngineMetrics {
                 "LSN of the last commit published to Kafka, as a number",
                 metrics -> metrics.progress.positionLsn().map(Long::doubleValue).orElse(Double.NaN));
         gauge("lease.held", null, "1 while this engine holds the lease", metrics -> metrics.leaseHeld ? 1 : 0);
+        gauge(
+                "moved.tables.broken",
+                null,
+                "Tables taken over from Debezium whose rows are not published, or may not have been",
+                metrics -> metrics.brokenMovedTables.get().stream()
+                        .asDoubleStream()
+                        .findAny()
+                        .orElse(Double.NaN));
         for (Health.State state : Health.State.values()) {
             Gauge.builder(
                             PREFIX + "state",
@@ -169,6 +179,10 @@ public final class EngineMetrics {
 
     void recordRestart() {
         restarts.forEach(Counter::increment);
+    }
+
+    void watchMovedTables(Supplier<OptionalInt> broken) {
+        brokenMovedTables = broken;
     }
 
     void setLeaseHeld(boolean held) {

@@ -15,11 +15,14 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /** A Kafka Connect worker in a child JVM, with one outbox connector for each table. Slots are named after the tables. */
 final class DebeziumWorker {
 
-    static final Duration TIMEOUT = Duration.ofSeconds(120);
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
+    static final String COLUMNS = "id bigserial PRIMARY KEY, aggregatetype text, aggregateid text, payload text";
 
     private final Stack stack;
     private final Path directory;
@@ -37,6 +40,30 @@ final class DebeziumWorker {
                 key.converter=org.apache.kafka.connect.json.JsonConverter
                 value.converter=org.apache.kafka.connect.json.JsonConverter
                 """.formatted(stack.bootstrapServers(), directory.resolve("offsets")));
+    }
+
+    /** Creates the table {@code events} with the publication and slot of a connector that does not run. */
+    static DebeziumWorker stopped(Stack stack, Path directory) throws IOException, SQLException {
+        DebeziumWorker debezium = new DebeziumWorker(stack, directory);
+        debezium.add("events", COLUMNS, "");
+        stack.execute(
+                "CREATE PUBLICATION events FOR TABLE events",
+                "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(debezium.slot("events")));
+        return debezium;
+    }
+
+    /** Moves {@code events} in, and confirms positions in the connector's place. Returns the verb's output. */
+    String moveByAdvancingSlot(TestPipeline pipeline) throws Exception {
+        Future<String> move = CompletableFuture.supplyAsync(() -> pipeline.run(moveIn("events")));
+        await().atMost(TIMEOUT).until(() -> {
+            advanceSlot();
+            return move.isDone();
+        });
+        return move.get();
+    }
+
+    void advanceSlot() throws SQLException {
+        stack.execute("SELECT pg_replication_slot_advance('%s', pg_current_wal_lsn())".formatted(slot("events")));
     }
 
     /** Creates a table, and configures a connector that routes it to {@code <namespace>.<route>}. */

@@ -1,5 +1,6 @@
 package io.tailrace.system;
 
+import static io.tailrace.system.DebeziumWorker.COLUMNS;
 import static io.tailrace.system.DebeziumWorker.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -25,7 +26,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -41,8 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class MoveInTest {
 
-    private static final String COLUMNS =
-            "id bigserial PRIMARY KEY, aggregatetype text, aggregateid text, payload text";
     private static final String INSERT = "INSERT INTO events VALUES (DEFAULT, 'orders', ?, ?)";
 
     private final AtomicInteger written = new AtomicInteger();
@@ -116,7 +114,7 @@ class MoveInTest {
     void dryRunChangesNothingAndNamesObstacles(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings);
                 Connection connection = stack.connect()) {
-            DebeziumWorker debezium = stoppedConnector(stack);
+            DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
             ConnectorConfig connector = debezium.connector("events");
             assertThat(pipeline.run(debezium.moveIn("events") + " --dry-run")).contains("would add trigger");
             assertThatThrownBy(() -> pipeline.run(debezium.moveIn("events") + " --wait-seconds 0"))
@@ -152,8 +150,8 @@ class MoveInTest {
     void onlyWritersOfMovedTableChooseTopics(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings);
                 Connection connection = stack.connect()) {
-            DebeziumWorker debezium = stoppedConnector(stack);
-            moveByAdvancingSlot(pipeline, debezium);
+            DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
+            debezium.moveByAdvancingSlot(pipeline);
             String role = debezium.slot("role");
             stack.execute("CREATE ROLE %1$s; GRANT INSERT ON events TO %1$s".formatted(role));
             String function = Sql.one(
@@ -188,9 +186,9 @@ class MoveInTest {
     @Tag("long")
     void recoversMovedRowsAndRejectsOnlyRowWithBadTimestamp(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
-            DebeziumWorker debezium = stoppedConnector(stack);
+            DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
             String topic = stack.createTopic("orders", 1, Map.of("message.timestamp.after.max.ms", "3600000"));
-            moveByAdvancingSlot(pipeline, debezium);
+            debezium.moveByAdvancingSlot(pipeline);
             pipeline.start(PipelineStage.ENGINE).stop(PipelineStage.ENGINE);
             await().atMost(TIMEOUT)
                     .ignoreExceptions()
@@ -220,7 +218,7 @@ class MoveInTest {
     @Test
     @Tag("long")
     void ownerMovesPartitionedTableAndApplicationAddsPartitions(Stack stack) throws Exception {
-        DebeziumWorker debezium = stoppedConnector(stack);
+        DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
         String owner = debezium.slot("owner");
         String application = debezium.slot("app");
         String engine = debezium.slot("engine");
@@ -238,7 +236,7 @@ class MoveInTest {
             pipeline.run("db migrate");
             stack.execute("GRANT USAGE ON SCHEMA tailrace TO %1$s; GRANT SELECT, UPDATE ON tailrace.source TO %1$s"
                     .formatted(engine));
-            moveByAdvancingSlot(pipeline, debezium);
+            debezium.moveByAdvancingSlot(pipeline);
             pipeline.run(debezium.moveIn("events"));
             pipeline.run("db migrate");
             pipeline.run("db check");
@@ -263,8 +261,8 @@ class MoveInTest {
     @Tag("long")
     void refusesSecondConnectorOfMovedTable(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
-            DebeziumWorker debezium = stoppedConnector(stack);
-            moveByAdvancingSlot(pipeline, debezium);
+            DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
+            debezium.moveByAdvancingSlot(pipeline);
             stack.execute("CREATE PUBLICATION second FOR TABLE events");
             Files.writeString(
                     directory.resolve("events.properties"),
@@ -281,7 +279,7 @@ class MoveInTest {
     void movedRowKeepsSecretsFromTraceAndItsBinaryKeyInReplay(Stack stack) throws Exception {
         try (TestPipeline pipeline =
                 TestPipeline.migrated(stack, settings -> settings.secret("events", "*", "headers.*"))) {
-            DebeziumWorker debezium = stoppedConnector(stack);
+            DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
             stack.execute("ALTER TABLE events ALTER aggregateid TYPE bytea USING NULL, ADD part int, ADD token text");
             Files.writeString(directory.resolve("events.properties"), """
                     transforms.outbox.table.fields.additional.placement=part:partition,token:header
@@ -289,7 +287,7 @@ class MoveInTest {
                     key.converter.delegate.converter.type=org.apache.kafka.connect.json.JsonConverter
                     """, StandardOpenOption.APPEND);
             String topic = stack.createTopic("orders", 1);
-            moveByAdvancingSlot(pipeline, debezium);
+            debezium.moveByAdvancingSlot(pipeline);
             stack.execute("INSERT INTO events VALUES (1, 'orders', '\\xff00', 'v', 1, 's3cret')");
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             var letter = stack.reader()
@@ -329,26 +327,6 @@ class MoveInTest {
                     }))
                     .hasMessage("interrupted");
         }
-    }
-
-    private DebeziumWorker stoppedConnector(Stack stack) throws Exception {
-        DebeziumWorker debezium = new DebeziumWorker(stack, directory);
-        debezium.add("events", COLUMNS, "");
-        stack.execute(
-                "CREATE PUBLICATION events FOR TABLE events",
-                "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(debezium.slot("events")));
-        return debezium;
-    }
-
-    private static void moveByAdvancingSlot(TestPipeline pipeline, DebeziumWorker debezium) throws Exception {
-        Future<String> move = CompletableFuture.supplyAsync(() -> pipeline.run(debezium.moveIn("events")));
-        await().atMost(TIMEOUT).until(() -> {
-            pipeline.stack()
-                    .execute("SELECT pg_replication_slot_advance('%s', pg_current_wal_lsn())"
-                            .formatted(debezium.slot("events")));
-            return move.isDone();
-        });
-        move.get();
     }
 
     private void awaitMoreRows() {

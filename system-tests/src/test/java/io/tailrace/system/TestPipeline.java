@@ -183,6 +183,11 @@ final class TestPipeline implements AutoCloseable {
         return InProcessCli.run(arguments, writeConfigFile("false"));
     }
 
+    /** Returns the output of a verb that must exit with 1. */
+    String runFailing(String arguments) {
+        return InProcessCli.run(arguments, writeConfigFile("false"), 1);
+    }
+
     @Override
     public void close() {
         // Kill the children first. In a graceful shutdown they would wait for each other's sessions.

@@ -2,6 +2,7 @@ package io.tailrace.engine.source;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.moved.MovedTableCheck;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -11,7 +12,7 @@ import java.util.Optional;
 public interface MovedTables {
 
     /** The table of definitions, in Tailrace's schema. The first move creates it. */
-    String TABLE = "moved_table";
+    String TABLE = MovedTableCheck.DEFINITIONS;
 
     /**
      * The name of the outbox rows that a moved table's trigger writes; {@code fill_event} refuses it to applications.
@@ -34,9 +35,16 @@ public interface MovedTables {
                 if (!Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table)) {
                     return Optional.empty();
                 }
-                if (Sql.isTrue(connection, "SELECT true FROM " + table + " WHERE awaited_lsn IS NOT NULL")) {
+                // The slot decides, not the mark, which stays if the move is interrupted. A lost slot confirms no more.
+                Optional<String> awaited = Sql.first(connection, """
+                        SELECT s.slot_name FROM %1$s own JOIN %1$s m USING (slot)
+                          JOIN pg_replication_slots s ON s.slot_name = m.slot AND s.database = current_database()
+                         WHERE own.id::text = ? AND s.confirmed_flush_lsn < m.awaited_lsn
+                           AND s.wal_status IS DISTINCT FROM 'lost'""".formatted(table), row -> row.getString(1), id);
+                if (awaited.isPresent()) {
                     throw new IllegalStateException(
-                            "an outbox table is being taken over, and capture waits until Debezium has published its last rows. If tailrace db move-in is not running, repeat it");
+                            "tailrace db move-in has taken a table over, and capture waits until the connector of slot %s has confirmed its last rows. If this lasts, start that connector and repeat the command, or drop the slot to give those rows up"
+                                    .formatted(awaited.get()));
                 }
                 return Sql.first(
                         connection,

@@ -51,6 +51,7 @@ public final class SlotMonitor implements AutoCloseable {
     private final Clock clock;
     private final PreflightCheck preflight;
     private final ScheduledExecutorService scheduler;
+    private final MovedTableWatch movedTables;
 
     private volatile Optional<SlotStats> stats = Optional.empty();
     private volatile Consumer<String> publicationListener = version -> {};
@@ -67,6 +68,12 @@ public final class SlotMonitor implements AutoCloseable {
         this.slot = preflight.slotName();
         this.clock = clock;
         this.scheduler = Daemons.timer("tailrace-watch-" + slot, 1);
+        this.movedTables = new MovedTableWatch(preflight.tables(), slot);
+    }
+
+    /** The state of the moved tables, which is polled with the slot. */
+    public MovedTableWatch movedTables() {
+        return movedTables;
     }
 
     /** The result of the last poll; empty if there is no slot, the server does not respond, or this monitor is closed. */
@@ -120,6 +127,7 @@ public final class SlotMonitor implements AutoCloseable {
         }
         publicationListener.accept(
                 preflight.publicationVersion(Publication.read(session, preflight.publicationName())));
+        movedTables.poll(session);
         Instant queryStart = clock.instant();
         return Sql.first(session, QUERY, row -> read(row, queryStart), slot);
     }

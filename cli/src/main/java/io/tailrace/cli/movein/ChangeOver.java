@@ -9,6 +9,8 @@ import io.tailrace.engine.debezium.MovedTable;
 import io.tailrace.engine.source.MovedTables;
 import io.tailrace.operations.upkeep.StoppableSleep;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.moved.MovedTableCheck;
+import io.tailrace.postgres.moved.MovedTableStatus;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Moves the capture of an outbox table from a running Debezium connector to Tailrace. Single use; a new instance
@@ -31,7 +34,6 @@ import java.util.function.Consumer;
 public final class ChangeOver {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-    private static final String LOCK_TIMEOUT = "55P03";
 
     private final Connection connection;
     private final TableNames tables;
@@ -39,6 +41,9 @@ public final class ChangeOver {
     private final ConnectorConfig connector;
     private final OutboxTable table;
     private final MovedTable definition;
+    private final MovedTrigger trigger;
+    private final Optional<MovedTableStatus> before;
+    private final boolean isMoved;
 
     /**
      * Checks the database without changing it.
@@ -54,10 +59,18 @@ public final class ChangeOver {
         this.definitions = tables.qualified(MovedTables.TABLE);
         this.connector = connector;
         Sql.run(connection, "SET search_path = pg_catalog, pg_temp");
-        this.table = OutboxTable.find(connection, connector);
+        this.trigger = new MovedTrigger(connection, tables);
+        List<String> moved = MovedTableCheck.statuses(connection, tables).stream()
+                .flatMap(status -> Stream.concat(Stream.of(status.table()), status.carrier().stream()))
+                .toList();
+        this.table = OutboxTable.find(connection, connector, moved);
+        this.before = trigger.status(table.qualified());
+        // A table that has lost its trigger may have gone back to a connector, and must then change over again.
+        this.isMoved = before.isPresent()
+                && (before.get().carrier().equals(Optional.of(table.qualified())) || !connectorPublishes());
         this.definition = table.define(connection, connector);
         checkInstallation(config);
-        if (table.isMoved()) {
+        if (isMoved) {
             checkSameConnector();
         } else {
             checkPublication();
@@ -66,7 +79,7 @@ public final class ChangeOver {
     }
 
     public String describe() {
-        return table.isMoved()
+        return isMoved
                 ? "would update the options of %s, and finish its move if that was interrupted"
                         .formatted(table.qualified())
                 : "would add trigger %s to %s, turn publication %s off, and wait for slot %s"
@@ -75,24 +88,12 @@ public final class ChangeOver {
 
     /** @param timeout applies to each wait for the connector */
     public void run(Duration timeout, Consumer<String> progress) throws SQLException {
-        if (!table.isMoved()) {
+        if (!isMoved) {
             progress.accept("waiting for the connector to catch up");
             awaitConnector(writeMessage(), timeout, "Nothing was changed");
         }
         progress.accept("locking " + table.qualified());
-        connection.setAutoCommit(false);
-        try {
-            install();
-            connection.commit();
-        } catch (SQLException e) {
-            if (LOCK_TIMEOUT.equals(e.getSQLState())) {
-                throw new VerbFailedException(
-                        "An open transaction holds a lock on %s. Nothing was changed; repeat the command."
-                                .formatted(table.qualified()));
-            }
-            throw e;
-        }
-        connection.setAutoCommit(true);
+        trigger.inTransaction(table.qualified(), this::install);
         Optional<String> awaited = Sql.first(
                 connection,
                 "SELECT awaited_lsn FROM " + definitions + " WHERE slot = ? AND awaited_lsn IS NOT NULL",
@@ -100,17 +101,52 @@ public final class ChangeOver {
                 connector.slot());
         if (awaited.isPresent()) {
             progress.accept("new rows go to Tailrace; waiting for the connector to publish its last rows");
-            if (Sql.isTrue(connection, "SELECT true FROM pg_replication_slots WHERE slot_name = ?", connector.slot())) {
-                awaitConnector(awaited.get(), timeout, "Tailrace's capture waits meanwhile");
+            if (hasSlot()) {
+                awaitConnector(
+                        awaited.get(),
+                        timeout,
+                        "Tailrace's capture waits until it confirms, and then goes on by itself");
             } else {
                 progress.accept("warning: slot %s is gone; insert any rows again that the connector had not published"
                         .formatted(connector.slot()));
             }
             Sql.run(connection, "UPDATE " + definitions + " SET awaited_lsn = NULL WHERE slot = ?", connector.slot());
         }
-        progress.accept(
-                "Tailrace publishes %s. Delete the connector, then free its WAL: SELECT pg_drop_replication_slot('%s')"
-                        .formatted(table.qualified(), connector.slot()));
+        if (before.flatMap(MovedTableStatus::problem).isPresent()) {
+            progress.accept(MovedTableAdmin.MISSED_ROWS);
+        }
+        progress.accept("Tailrace publishes " + table.qualified() + cleanUpAdvice());
+    }
+
+    /** The order matters: a connector that restarts without its publication creates it again, and doubles the rows. */
+    private String cleanUpAdvice() throws SQLException {
+        List<String> statements = new ArrayList<>();
+        if (hasSlot()) {
+            statements.add("SELECT pg_drop_replication_slot('%s');".formatted(connector.slot()));
+        }
+        statements.addAll(Sql.list(
+                connection,
+                "SELECT format('DROP PUBLICATION %I;', pubname) FROM pg_publication WHERE pubname = ? AND NOT pubinsert",
+                row -> row.getString(1),
+                connector.publication()));
+        return statements.isEmpty() ? "" : ". Delete the connector, and only then run: " + String.join(" ", statements);
+    }
+
+    private boolean hasSlot() throws SQLException {
+        return Sql.isTrue(
+                connection,
+                "SELECT true FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
+                connector.slot());
+    }
+
+    private boolean connectorPublishes() throws SQLException {
+        return hasSlot()
+                && Sql.isTrue(
+                        connection,
+                        "SELECT pubinsert FROM pg_publication JOIN pg_publication_tables USING (pubname) WHERE pubname = ? AND schemaname = ? AND tablename = ?",
+                        connector.publication(),
+                        table.schema(),
+                        table.name());
     }
 
     private void checkInstallation(TailraceConfig config) throws SQLException {
@@ -140,16 +176,8 @@ public final class ChangeOver {
     }
 
     /** A second connector's options would replace the first one's, while its publication would stay on. */
-    private void checkSameConnector() throws SQLException {
-        Optional<String> other = Sql.first(
-                connection,
-                """
-                SELECT m.slot FROM %s m, pg_trigger t JOIN pg_proc f ON f.oid = t.tgfoid
-                 WHERE tgrelid = ?::regclass AND tgname = ? AND strpos(prosrc, m.id::text) > 0 AND m.slot <> ?""".formatted(definitions),
-                row -> row.getString(1),
-                table.qualified(),
-                OutboxTable.TRIGGER,
-                connector.slot());
+    private void checkSameConnector() {
+        Optional<String> other = before.map(MovedTableStatus::slot).filter(slot -> !slot.equals(connector.slot()));
         if (other.isPresent()) {
             throw new StartRefused(
                     "%s was moved from slot %s, and only one connector of a table can be moved: pass that connector's file"
@@ -198,40 +226,9 @@ public final class ChangeOver {
         }
     }
 
-    /** Earlier definitions stay, because rows in the WAL or the outbox refer to them. */
     private void install() throws SQLException {
-        // Inserts queue behind a waiting lock.
-        Sql.run(connection, "SET LOCAL lock_timeout = '2s'");
-        String owner = ownerOf(tables.qualified(tables.outbox()));
-        Sql.run(connection, """
-                CREATE TABLE IF NOT EXISTS %1$s (id uuid PRIMARY KEY, slot text NOT NULL, definition text NOT NULL, awaited_lsn pg_lsn);
-                ALTER TABLE %1$s OWNER TO %2$s;
-                GRANT SELECT ON %1$s TO PUBLIC""".formatted(definitions, owner));
-        // Random, so that no row from before the check in fill_event can refer to it.
-        String id = text(
-                "SELECT coalesce(min(id::text), gen_random_uuid()::text) FROM " + definitions
-                        + " WHERE slot = ? AND definition = ?",
-                connector.slot(),
-                definition.toJson());
-        Sql.run(
-                connection,
-                "INSERT INTO " + definitions + " VALUES (?::uuid, ?, ?) ON CONFLICT DO NOTHING",
-                id,
-                connector.slot(),
-                definition.toJson());
-        String function = tables.qualified(text(
-                        "SELECT 'moved_' || left(encode(sha256(convert_to(?, 'UTF8')), 'hex'), 16)", table.qualified()))
-                + "()";
-        Sql.run(connection, table.functionSql(function, tables, id, definition));
-        // CREATE TRIGGER waits for all transactions that have inserted, and blocks new inserts until the commit.
-        Sql.run(connection, """
-                ALTER FUNCTION %1$s OWNER TO %2$s;
-                REVOKE ALL ON FUNCTION %1$s FROM PUBLIC;
-                CREATE OR REPLACE TRIGGER %3$s AFTER INSERT ON %4$s FOR EACH ROW EXECUTE FUNCTION %1$s;
-                ALTER TABLE %4$s ENABLE ALWAYS TRIGGER %3$s""".formatted(function, owner, OutboxTable.TRIGGER, table.qualified()));
-        // A new partition gets a copy of the trigger, for which its creator needs this right.
-        Sql.run(connection, "GRANT EXECUTE ON FUNCTION %s TO %s".formatted(function, ownerOf(table.qualified())));
-        if (!table.isMoved()) {
+        String id = trigger.install(table, connector.slot(), definition, before);
+        if (!isMoved) {
             // Unlike DROP TABLE, this works for all kinds of publication, and a restarted connector does not undo it.
             Sql.run(
                     connection,
@@ -241,10 +238,6 @@ public final class ChangeOver {
                     "UPDATE " + definitions + " SET awaited_lsn = pg_current_wal_insert_lsn() WHERE id = ?::uuid",
                     id);
         }
-    }
-
-    private String ownerOf(String qualified) throws SQLException {
-        return text("SELECT relowner::regrole FROM pg_class WHERE oid = ?::regclass", qualified);
     }
 
     private void awaitConnector(String lsn, Duration timeout, String consequence) throws SQLException {

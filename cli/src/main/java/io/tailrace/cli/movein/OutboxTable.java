@@ -7,28 +7,33 @@ import io.tailrace.engine.debezium.MovedTable;
 import io.tailrace.engine.source.MovedTables;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
  * The application's outbox table that a Debezium connector captures and Tailrace is to take over.
  *
  * @param qualified the name for SQL, quoted as PostgreSQL prints it
- * @param isMoved whether it has Tailrace's trigger
  */
-record OutboxTable(String schema, String name, String qualified, boolean isMoved) {
+record OutboxTable(String schema, String name, String qualified) {
 
     static final String TRIGGER = "tailrace_move_in";
 
-    private static final String TABLES = """
-            SELECT n.nspname, c.relname, c.oid::regclass::text, t.oid IS NOT NULL
-              FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-              LEFT JOIN pg_trigger t ON t.tgrelid = c.oid AND t.tgname = ? AND t.tgparentid = 0
-             WHERE t.oid IS NOT NULL
-                OR (n.nspname, c.relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = ?)
-             ORDER BY 3""";
+    private static final String SELECT = """
+            SELECT n.nspname, c.relname, format('%I.%I', n.nspname, c.relname)
+              FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p')
+            """;
+
+    private static final String PUBLISHED_OR_MOVED = SELECT + """
+            AND ((n.nspname, c.relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = ?)
+                 OR format('%I.%I', n.nspname, c.relname) = ANY (?))
+            ORDER BY 3""";
 
     private static final String COLUMNS = """
             SELECT attname, CASE typtype WHEN 'e' THEN 'enum' ELSE typname END, atttypmod,
@@ -38,13 +43,18 @@ record OutboxTable(String schema, String name, String qualified, boolean isMoved
              WHERE attrelid = ?::regclass AND attnum > 0 AND attname = ANY (?) AND attgenerated = ''
              ORDER BY attnum""";
 
-    static OutboxTable find(Connection connection, ConnectorConfig connector) throws SQLException {
+    static Optional<OutboxTable> named(Connection connection, String name) throws SQLException {
+        return Sql.first(connection, SELECT + "AND c.oid = to_regclass(?)", OutboxTable::read, name);
+    }
+
+    /** @param moved the tables that count although they are not in the connector's publication any more */
+    static OutboxTable find(Connection connection, ConnectorConfig connector, List<String> moved) throws SQLException {
         List<OutboxTable> tables = Sql.list(
                         connection,
-                        TABLES,
-                        row -> new OutboxTable(row.getString(1), row.getString(2), row.getString(3), row.getBoolean(4)),
-                        TRIGGER,
-                        connector.publication())
+                        PUBLISHED_OR_MOVED,
+                        OutboxTable::read,
+                        connector.publication(),
+                        Sql.array(connection, "text", moved, name -> name))
                 .stream()
                 .filter(table -> connector.captures(table.schema, table.name))
                 .toList();
@@ -63,6 +73,35 @@ record OutboxTable(String schema, String name, String qualified, boolean isMoved
     }
 
     MovedTable define(Connection connection, ConnectorConfig connector) throws SQLException {
+        return define(connection, connector.columns(), columns -> connector.define(schema, name, columns));
+    }
+
+    /** Returns a stored definition with the column types that the table has now. */
+    MovedTable redefine(Connection connection, MovedTable stored) throws SQLException {
+        List<String> names =
+                stored.columns().stream().map(MovedTable.Column::name).toList();
+        return define(connection, names, columns -> {
+            List<String> missing = new ArrayList<>(names);
+            columns.forEach(column -> missing.remove(column.name()));
+            if (!missing.isEmpty()) {
+                throw new StartRefused(
+                        "%s lacks the published column %s: restore it, or change the connector's file and repeat tailrace db move-in"
+                                .formatted(qualified, String.join(", ", missing)));
+            }
+            MovedTable definition = new MovedTable(
+                    stored.changeTopic(), stored.logicalName(), stored.router(), stored.converters(), columns);
+            try {
+                EventRouterConverter.validate(definition);
+            } catch (RuntimeException e) {
+                throw new StartRefused("the rows of %s cannot be converted: %s".formatted(qualified, e.getMessage()));
+            }
+            return definition;
+        });
+    }
+
+    private MovedTable define(
+            Connection connection, Collection<String> names, Function<List<MovedTable.Column>, MovedTable> toDefinition)
+            throws SQLException {
         List<MovedTable.Column> withDefault = new ArrayList<>();
         List<MovedTable.Column> columns = Sql.list(
                 connection,
@@ -76,8 +115,8 @@ record OutboxTable(String schema, String name, String qualified, boolean isMoved
                     return column;
                 },
                 qualified,
-                Sql.array(connection, "text", connector.columns(), column -> column));
-        MovedTable definition = connector.define(schema, name, columns);
+                Sql.array(connection, "text", names, column -> column));
+        MovedTable definition = toDefinition.apply(columns);
         for (MovedTable.Column column : withDefault) {
             String alter = "ALTER TABLE %s ALTER %s".formatted(qualified, TableNames.quoted(column.name()));
             if (EventRouterConverter.publishesDefault(definition, column.name())) {
@@ -108,7 +147,7 @@ record OutboxTable(String schema, String name, String qualified, boolean isMoved
                 BEGIN
                     -- A role with EXECUTE could attach this function to a table of its own.
                     IF coalesce(pg_partition_root(TG_RELID), TG_RELID::regclass)::text <> %1$s THEN
-                        RAISE 'this trigger serves only %%: after a rename, repeat tailrace db move-in', %1$s;
+                        RAISE 'this trigger serves only %%: after a rename, run tailrace db attach', %1$s;
                     END IF;
                     INSERT INTO %2$s (event_name, payload_binary)
                     VALUES ('%3$s', convert_to(to_json(ARRAY['%4$s', %5$s])::text, 'UTF8'));
@@ -118,6 +157,10 @@ record OutboxTable(String schema, String name, String qualified, boolean isMoved
                 CREATE OR REPLACE FUNCTION %s RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
                 SET search_path = pg_catalog, pg_temp SET DateStyle = ISO SET TimeZone = UTC SET bytea_output = hex
                 SET quote_all_identifiers = off SET standard_conforming_strings = on AS %s""".formatted(function, literal(body));
+    }
+
+    private static OutboxTable read(ResultSet row) throws SQLException {
+        return new OutboxTable(row.getString(1), row.getString(2), row.getString(3));
     }
 
     private static String literal(String text) {

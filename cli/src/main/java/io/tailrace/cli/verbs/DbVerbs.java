@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.cli.movein.MovedTableAdmin;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
@@ -14,6 +15,7 @@ import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
+import io.tailrace.postgres.moved.MovedTableCheck;
 import io.tailrace.schema.Difference;
 import io.tailrace.schema.Grants;
 import io.tailrace.schema.MigrationReport;
@@ -36,7 +38,14 @@ import picocli.CommandLine.Option;
 @Command(
         name = "db",
         description = "Install and check tables, functions, publication and slot.",
-        subcommands = {DbVerbs.MigrateVerb.class, DbVerbs.ScriptVerb.class, DbVerbs.CheckVerb.class, MoveInVerb.class})
+        subcommands = {
+            DbVerbs.MigrateVerb.class,
+            DbVerbs.ScriptVerb.class,
+            DbVerbs.CheckVerb.class,
+            MoveInVerb.class,
+            MovedTableVerbs.AttachVerb.class,
+            MovedTableVerbs.RetireVerb.class
+        })
 public final class DbVerbs extends Verb.Group {
 
     @Command(
@@ -172,6 +181,7 @@ public final class DbVerbs extends Verb.Group {
         public Integer call() throws SQLException {
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
             List<Difference> differences;
+            List<String> movedTables = List.of();
             try (Connection connection =
                     Sessions.of(loadedConfig.source(), SessionPurpose.SCHEMA).open()) {
                 differences =
@@ -189,9 +199,22 @@ public final class DbVerbs extends Verb.Group {
                                     connection, loadedConfig.source().tables(), schema.scope())
                             .missing(schema.grants());
                 }
+                if (schema.scope() == Scope.ALL) {
+                    movedTables = MovedTableCheck.problems(
+                            connection, loadedConfig.source().tables());
+                    new MovedTableAdmin(connection, loadedConfig.source().tables())
+                            .leftovers()
+                            .forEach(notice -> err().println("Notice: " + notice));
+                }
             }
             List<OutputRow> rows =
                     new ArrayList<>(differences.stream().map(CheckVerb::row).toList());
+            movedTables.forEach(problem -> rows.add(new OutputRow()
+                    .with("where", "moved table")
+                    .with("what", "trigger")
+                    .with("expected", "as attached")
+                    .with("actual", "changed")
+                    .with("fix", problem)));
             if (schema.scope() == Scope.ALL) {
                 engineRefusals(config, loadedConfig, err())
                         .forEach(refusal -> rows.add(new OutputRow()

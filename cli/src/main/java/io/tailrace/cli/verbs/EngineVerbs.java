@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -31,15 +32,17 @@ public final class EngineVerbs extends Verb.Group {
     @Command(
             name = "check",
             description = {
-                "Report problems of slot, position, publication or server that would prevent an engine start.",
+                "Report problems of slot, position, publication or server that would prevent an engine start,",
+                "and tables from `db move-in` that are not published.",
                 "Changes nothing, and is safe while an engine runs."
             })
     static final class CheckVerb extends Verb.OnOneSource {
 
         @Override
         public Integer call() throws SQLException {
-            List<String> refusals =
-                    new EngineOperations(config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA)).refusals();
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA);
+            List<String> refusals = new ArrayList<>(new EngineOperations(loadedConfig).refusals());
+            refusals.addAll(MovedTableVerbs.problems(loadedConfig.source()));
             if (output.isJson()) {
                 output.printList(
                         refusals.stream()
@@ -90,6 +93,7 @@ public final class EngineVerbs extends Verb.Group {
                     required = true,
                     description =
                             "Publish nothing. Rows of the gap that are missing from the raw topics are never published.")
+            @SuppressWarnings("UnusedVariable") // the alternative to fromTable
             private boolean acceptGap;
         }
 

@@ -30,7 +30,7 @@ import picocli.CommandLine.Mixin;
         footer = {
             "",
             "Reads PostgreSQL and Kafka directly, so it works while Tailrace is down. Unreadable values are \"unknown\".",
-            "Exits with 1 if a value cannot be read or an engine would refuse to start."
+            "Exits with 1 if a value cannot be read, an engine would refuse to start, or a moved table is not published."
         })
 public final class StatusVerb extends Verb.WithOutput {
 
@@ -49,8 +49,10 @@ public final class StatusVerb extends Verb.WithOutput {
         Map<String, EngineCheckResult> engines = checkEngines(loadedConfig, report);
         boolean refused =
                 engines.values().stream().anyMatch(engine -> !engine.refusals().isEmpty());
+        List<String> problems = new ArrayList<>(report.problems());
+        problems.addAll(checkMovedTables(loadedConfig, report));
         if (output.isJson()) {
-            output.printJson(json(report, engines));
+            output.printJson(json(report, engines).with("problems", problems));
         } else {
             output.printRow(row(report, engines));
             engines.forEach((name, engine) -> engine.refusals()
@@ -58,9 +60,9 @@ public final class StatusVerb extends Verb.WithOutput {
                             err().println("The engine of source %s is refused: %s".formatted(name, refusal))));
             report.sources().forEach(this::printMissingHandlers);
             printUnstartedSubscriptions(loadedConfig, report);
-            report.problems().forEach(problem -> err().println(problem));
+            problems.forEach(problem -> err().println(problem));
         }
-        return report.problems().isEmpty() && !refused ? ExitCodes.OK : ExitCodes.FAILED;
+        return problems.isEmpty() && !refused ? ExitCodes.OK : ExitCodes.FAILED;
     }
 
     /** A subscription has offsets, and so a lag, once a process with its handlers has started. */
@@ -117,6 +119,26 @@ public final class StatusVerb extends Verb.WithOutput {
                             : new EngineCheckResult(List.of(), "slot or position could not be read"));
         }
         return engines;
+    }
+
+    /** Apart from the engine's check, which the operator's role may not run, and which needs Kafka. */
+    private static List<String> checkMovedTables(TailraceConfig config, StatusCollector.StatusReport report) {
+        List<String> problems = new ArrayList<>();
+        for (TailraceConfig perSource : config.eachSource()) {
+            String name = perSource.source().name();
+            if (report.sources().stream()
+                    .anyMatch(source ->
+                            source.name().equals(name) && source.unknown().containsKey(StatusCollector.SLOT))) {
+                continue;
+            }
+            try {
+                MovedTableVerbs.problems(perSource.source())
+                        .forEach(problem -> problems.add("In source %s, %s".formatted(name, problem)));
+            } catch (SQLException e) {
+                problems.add("The moved tables of source %s cannot be checked: %s".formatted(name, e.getMessage()));
+            }
+        }
+        return problems;
     }
 
     private static EngineCheckResult checkEngine(TailraceConfig config) {
@@ -250,7 +272,6 @@ public final class StatusVerb extends Verb.WithOutput {
         json.with("deadLetters", report.deadLetters());
         json.with("haltedKeys", report.stoppedKeyCount());
         json.with("unknown", unknown);
-        json.with("problems", report.problems());
         return json;
     }
 

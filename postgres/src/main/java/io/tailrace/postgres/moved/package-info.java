@@ -1,0 +1,5 @@
+/** Checks in PostgreSQL's catalogs that the tables taken over from Debezium still copy their rows to the outbox. */
+@NullMarked
+package io.tailrace.postgres.moved;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,94 @@
+package io.tailrace.system;
+
+import static io.tailrace.system.DebeziumWorker.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.engine.CdcEngine;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the running engine and the verbs on a table after its move from Debezium. */
+@RealParts
+class MovedTableTest {
+
+    @TempDir
+    Path directory;
+
+    @Test
+    @Tag("ci")
+    void triggerDisabledForMomentIsNamedEverywhereUntilTableIsAttached(Stack stack) throws Exception {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        String topic = stack.createTopic("orders", 1);
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings);
+                CdcEngine engine = new CdcEngine(pipeline.config(), registry, Clock.systemUTC())) {
+            DebeziumWorker.stopped(stack, directory).moveByAdvancingSlot(pipeline);
+            engine.start();
+            pipeline.start(PipelineStage.ROUTER);
+            await().atMost(TIMEOUT).until(() -> engine.health().isReady());
+
+            stack.execute("""
+                    ALTER TABLE events DISABLE TRIGGER ALL;
+                    INSERT INTO events VALUES (1, 'orders', 'k');
+                    ALTER TABLE events ENABLE ALWAYS TRIGGER tailrace_move_in""");
+            for (String verb : List.of("db check", "engine check", "status", "status --output json")) {
+                assertThat(pipeline.runFailing(verb)).as(verb).contains("tailrace db attach public.events");
+            }
+            await().atMost(TIMEOUT).until(() -> engine.health().detail().contains("tailrace db attach public.events"));
+            assertThat(engine.health().isAvailable()).isFalse();
+            assertThat(brokenTables(registry)).isOne();
+            // Capture goes on meanwhile.
+            stack.execute("INSERT INTO events VALUES (2, 'orders', 'k')");
+            stack.reader().awaitCount(1, TIMEOUT, topic);
+
+            assertThat(pipeline.run("db attach events")).contains("may be missing");
+            await().atMost(TIMEOUT).until(() -> engine.health().isReady());
+            assertThat(brokenTables(registry)).isZero();
+            pipeline.run("db check");
+            stack.execute("""
+                    WITH missed AS (DELETE FROM events WHERE id = 1 RETURNING *)
+                    INSERT INTO events OVERRIDING SYSTEM VALUE SELECT * FROM missed ORDER BY id""");
+            stack.execute("SET LOCAL session_replication_role = replica; INSERT INTO events VALUES (3, 'orders', 'k')");
+            stack.execute("ALTER TABLE events ALTER id TYPE int; ALTER TABLE events RENAME TO renamed");
+            pipeline.run("db attach renamed");
+            stack.execute("INSERT INTO renamed VALUES (4, 'orders', 'k')");
+
+            assertThat(stack.reader().awaitCount(4, TIMEOUT, topic))
+                    .map(record -> String.valueOf(TopicReader.header(record, "id")))
+                    .containsExactly("2", "1", "3", "4");
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void interruptedMoveStopsCaptureOnlyUntilConnectorHasConfirmed(Stack stack) throws Exception {
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
+            DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
+            debezium.moveByAdvancingSlot(pipeline);
+            // The mark that an interrupted move leaves.
+            stack.execute("UPDATE tailrace.moved_table SET awaited_lsn = pg_logical_emit_message(true, 'test', '')");
+            pipeline.start(PipelineStage.ENGINE);
+            stack.execute("INSERT INTO events VALUES (1, 'orders', 'k')");
+            await().atMost(TIMEOUT)
+                    .until(() -> pipeline.health(PipelineStage.ENGINE).detail().contains("db move-in"));
+
+            debezium.advanceSlot();
+
+            stack.reader().awaitCount(1, TIMEOUT, pipeline.topics().rawEvents());
+            assertThat(pipeline.run("db check")).contains("pg_drop_replication_slot", "DROP PUBLICATION events");
+            assertThat(pipeline.run(debezium.moveIn("events"))).contains("DROP PUBLICATION events");
+        }
+    }
+
+    private static double brokenTables(SimpleMeterRegistry registry) {
+        return registry.get("tailrace.engine.moved.tables.broken").gauge().value();
+    }
+}
