@@ -662,6 +662,8 @@
             <systemPropertyVariables>
               <tailrace.test.long>${test.long}</tailrace.test.long>
             </systemPropertyVariables>
+            <!-- Tests cause errors on purpose. Their logs go to target/surefire-reports/*-output.txt. -->
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <trimStackTrace>true</trimStackTrace>
             <properties>
               <!-- jqwik reports seeds only on failure, and stores failed samples under target/. -->
@@ -955,6 +957,17 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+
+    <!-- A compiler warning fails the build, but only on the oldest JDK, because newer ones add warnings of their own. -->
+    <profile>
+      <id>no-warnings</id>
+      <activation>
+        <jdk>17</jdk>
+      </activation>
+      <properties>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+      </properties>
     </profile>
   </profiles>
 </project>

@@ -107,7 +107,8 @@ public final class OffsetJournal {
             offsets.forEach((input, offset) -> {
                 byte[] key = Bytes.utf8(input.topic() + " " + input.partition()).array();
                 byte[] value = Bytes.utf8(Long.toString(offset.offset())).array();
-                producer.send(new ProducerRecord<>(journalPartition.topic(), 0, key, value), (metadata, failure) -> {});
+                var unused = producer.send(
+                        new ProducerRecord<>(journalPartition.topic(), 0, key, value), (metadata, failure) -> {});
             });
         }
     }

@@ -18,7 +18,7 @@ public final class PeriodicTask implements AutoCloseable {
     /** @param name used in log messages and in the thread name */
     public PeriodicTask(String name, Duration initialDelay, Duration interval, Runnable task) {
         timer = Daemons.timer("tailrace-" + name.replace(' ', '-'), 1);
-        timer.scheduleWithFixedDelay(
+        var unused = timer.scheduleWithFixedDelay(
                 () -> run(name, task), initialDelay.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 

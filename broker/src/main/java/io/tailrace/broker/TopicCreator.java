@@ -65,7 +65,7 @@ final class TopicCreator {
             KafkaFutureImpl<CreateTopicsResult.TopicMetadataAndConfig> result = new KafkaFutureImpl<>();
             results.put(topic.name(), result);
             KafkaFuture<Void> future = Objects.requireNonNull(firstAttempt.get(topic.name()));
-            future.whenComplete((ignored, error) -> {
+            var unused = future.whenComplete((ignored, error) -> {
                 if (error == null || !isPolicyError(error)) {
                     finish(topic, future, result);
                 } else {

@@ -139,7 +139,7 @@ public final class TopicProvisioner {
                 .timeoutMs((int) timeout.toMillis())
                 // Fail at once if the cluster throttles topic creation.
                 .retryOnQuotaViolation(false);
-        new TopicCreator(admin, options)
+        var unused = new TopicCreator(admin, options)
                 .create(List.of(spec.toNewTopic()))
                 .all()
                 .whenComplete((ignored, error) -> {

@@ -88,6 +88,7 @@ class ExternalProducerTest {
     }
 
     /** Commits positions, but keeps the first transaction with a row and fails all later ones, like a frozen worker. */
+    @SuppressWarnings("FutureReturnValueIgnored") // A failed send fails the commit.
     private static final class DelayingProducer implements ExternalProducer, RecordSink {
 
         final CompletableFuture<List<ProducerRecord<byte[], byte[]>>> delayed = new CompletableFuture<>();

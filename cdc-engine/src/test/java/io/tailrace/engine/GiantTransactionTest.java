@@ -29,13 +29,13 @@ class GiantTransactionTest {
     @Test
     @Tag("long")
     void capturesMultiBatchTransactionOnceDespiteKill(Stack stack) throws Exception {
-        assertCapturedOnce(stack, 30_000, 500, "128m", Duration.ofSeconds(120));
+        assertCapturedOnce(stack, 30_000, 500, "128m", Duration.ofMinutes(2));
     }
 
     @Tag("long")
     @Test
     void capturesHalfMillionRowTransactionIn512MbHeap(Stack stack) throws Exception {
-        assertCapturedOnce(stack, 500_000, EngineFixture.MAX_BATCH_SIZE, "512m", Duration.ofSeconds(600));
+        assertCapturedOnce(stack, 500_000, EngineFixture.MAX_BATCH_SIZE, "512m", Duration.ofMinutes(10));
     }
 
     /** A second stream could not start while the server decodes a large transaction for the first. */
@@ -77,7 +77,7 @@ class GiantTransactionTest {
         }
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('behind.it')");
         try (EngineFixture second = new EngineFixture(stack).started()) {
-            stack.reader().awaitCount(2, Duration.ofSeconds(120), second.topics.rawEvents());
+            stack.reader().awaitCount(2, Duration.ofMinutes(2), second.topics.rawEvents());
             assertThat(second.registry
                             .get(EngineMetrics.PREFIX + "rebuilds")
                             .counter()

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class RecoveryKillTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(600);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     private static final int ROWS_PER_INSERT = 100_000;
 

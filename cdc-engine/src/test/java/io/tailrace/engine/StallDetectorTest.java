@@ -26,7 +26,7 @@ class StallDetectorTest {
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(5);
 
     /** Covers three stall timeouts and a restart. */
-    private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(2);
 
     @Test
     void restartsStreamAfterSilentConnectionLoss(Stack stack) throws Exception {

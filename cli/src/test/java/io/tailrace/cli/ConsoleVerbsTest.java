@@ -101,7 +101,7 @@ class ConsoleVerbsTest {
     }
 
     private static ServerSocket silentServer() throws Exception {
-        return new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
+        return new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     }
 
     private Path config(ServerSocket server, String sections) throws Exception {

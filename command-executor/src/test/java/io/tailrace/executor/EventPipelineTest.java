@@ -289,6 +289,7 @@ class EventPipelineTest {
     @Test
     void unreadablePayloadBecomesDeadLetterWithoutLeakingValues(Stack stack) throws Exception {
         record Named(String n, @Nullable Integer missing) {
+            @SuppressWarnings("UnusedMethod") // Jackson calls it.
             Named {
                 if (missing == null) {
                     throw new IllegalArgumentException("its n is " + n);

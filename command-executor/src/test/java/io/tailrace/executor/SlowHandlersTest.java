@@ -54,7 +54,7 @@ class SlowHandlersTest {
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             shop.executor(shop.config, meters, EffectHandlers.succeeding("slow"), EffectHandlers.succeeding("quick"));
             Awaitility.await()
-                    .atMost(Duration.ofSeconds(120))
+                    .atMost(Duration.ofMinutes(2))
                     .until(() -> shop.count("SELECT count(*) FROM effect") == SLOW_ROWS + OTHER_ROWS);
             assertThat(shop.effectsOf("s")).isEqualTo(ExecutorFixture.toStrings(slow.toArray(UUID[]::new)));
             // The offset metadata may list one finished row, only to identify the key.

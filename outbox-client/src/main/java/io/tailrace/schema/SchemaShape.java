@@ -42,7 +42,7 @@ final class SchemaShape {
     /** Loads the definitions that this release's migrations produce. {@code ShapeFilesTest} verifies the file. */
     static SchemaShape expected(Scope scope) {
         Map<Element, String> definitions = new TreeMap<>();
-        for (String line : SqlTemplate.readResource(resourceName(scope)).split("\n")) {
+        for (String line : SqlTemplate.readResource(resourceName(scope)).lines().toList()) {
             String[] parts = line.split("\t", -1);
             definitions.put(new Element(parts[0], parts[1], parts[2]), parts[3]);
         }

@@ -61,7 +61,7 @@ final class SchemaTestDatabase {
     /** Runs a script like psql: one transaction at a time, stopping at the first error. */
     static void runScript(Stack stack, String script) throws SQLException {
         try (Connection connection = stack.connect()) {
-            for (String part : script.split("(?m)^(?=BEGIN;$)|(?<=^COMMIT;$)")) {
+            for (String part : script.split("(?m)^(?=BEGIN;$)|(?<=^COMMIT;$)", -1)) {
                 if (!part.isBlank()) {
                     SchemaJdbc.run(connection, part.replaceAll("(?m)^(BEGIN|COMMIT);$", ""));
                 }

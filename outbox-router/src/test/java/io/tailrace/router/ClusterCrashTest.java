@@ -39,7 +39,7 @@ class ClusterCrashTest {
     /** Additional broker settings for experiments, as {@code name=value,…}. */
     private static final String BROKER_SETTINGS = System.getProperty("tailrace.crash.broker", "");
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     /** The minimum number of rows written before each kill. */
     private static final int ROWS = 4_000;
 

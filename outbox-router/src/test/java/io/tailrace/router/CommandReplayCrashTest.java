@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class CommandReplayCrashTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final int DEAD_LETTERS = 400;
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class CoordinatorLostTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final String NS = "coordinated";
 

@@ -241,6 +241,7 @@ class MillionWaitingRowsTest {
         return output;
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
     private void print(String format, Object... arguments) {
         System.out.println("million: " + format.formatted(arguments) + " (seed " + seed + ")");
     }

@@ -20,7 +20,7 @@ final class TestRouters {
     static final int PARTITIONS = 3;
 
     /** Two attempts within two seconds, so that tests notice if an outage uses attempts. */
-    static final RetryPolicy RETRY = new RetryPolicy(Duration.ofMillis(1_000), Duration.ofMillis(2_000), 2);
+    static final RetryPolicy RETRY = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 2);
 
     private TestRouters() {}
 

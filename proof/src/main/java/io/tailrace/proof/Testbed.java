@@ -41,7 +41,7 @@ public final class Testbed implements AutoCloseable {
     private static final int BATCH_SIZE = 2_048;
 
     /** The timeout of every wait. Exceeds the default time for which Kafka keeps a dead client's transaction open. */
-    public final Duration timeout = Duration.ofSeconds(180);
+    public final Duration timeout = Duration.ofMinutes(3);
 
     public final Path directory;
     public final EmbeddedPostgres postgres;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class AddedPartitionsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int KEYS = 8;
 
     @Test

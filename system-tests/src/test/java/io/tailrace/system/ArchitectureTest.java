@@ -44,7 +44,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
@@ -349,20 +348,9 @@ class ArchitectureTest {
     }
 
     private static List<Path> sources() throws IOException {
-        try (Stream<Path> modules = Stream.concat(Files.list(Path.of("..")), Files.list(Path.of("../spring")))) {
-            List<Path> all = new ArrayList<>();
-            for (Path module : modules.map(path -> path.resolve("src"))
-                    .filter(Files::isDirectory)
-                    .toList()) {
-                try (Stream<Path> files = Files.walk(module)) {
-                    files.filter(file -> file.toString().endsWith(".java")).forEach(all::add);
-                }
-            }
-            assertThat(all)
-                    .as("source files below " + Path.of("..").toAbsolutePath())
-                    .isNotEmpty();
-            return all;
-        }
+        List<Path> all = RepositoryFiles.find("", ".*\\.java");
+        assertThat(all).as("source files").isNotEmpty();
+        return all;
     }
 
     /** Matches production code, excluding the embedded servers and test fixtures. */

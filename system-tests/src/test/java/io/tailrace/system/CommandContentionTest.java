@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class CommandContentionTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String NEW_COMMAND = "shop.work-anew";
 
     private static Stack stack;
@@ -104,7 +104,7 @@ class CommandContentionTest {
         router.kill();
         assertThat(countEffects("killed-", "TRUE"))
                 .as("effects at the time of the kill")
-                .isLessThan(2 * keys * each);
+                .isLessThan(2L * keys * each);
         pipeline.startChild(PipelineStage.ENGINE);
         pipeline.startChild(PipelineStage.ROUTER);
         assertOnceInOrderAndNotEarly("killed-", 2 * keys * each);

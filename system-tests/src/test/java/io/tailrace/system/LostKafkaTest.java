@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class LostKafkaTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration NEVER = Duration.ofDays(1);
 
     private Stack stack;

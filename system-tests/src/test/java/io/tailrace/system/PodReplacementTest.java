@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class PodReplacementTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final long SEED = 20_260_101L;
     private static final int MILLIS_PER_ROW = 10;
     private static final int SLOW_KEYS = 8;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class RerunTest {
 
     private static final String BILLING = BillingHandler.BILLING;
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @Test
     void rerunsWindowOnceAndInOrder(Stack stack) throws Exception {

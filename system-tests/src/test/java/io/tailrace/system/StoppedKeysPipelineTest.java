@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class StoppedKeysPipelineTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final List<String> KEYS = List.of("replayed", "skipped", "discarded");
 
     private static Stack stack;

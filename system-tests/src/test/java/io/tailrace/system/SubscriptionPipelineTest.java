@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SubscriptionPipelineTest {
 
     private static final String BILLING = BillingHandler.BILLING;
-    private static final Duration TIMEOUT = Duration.ofSeconds(180);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private static final SimpleMeterRegistry METERS = new SimpleMeterRegistry();
 

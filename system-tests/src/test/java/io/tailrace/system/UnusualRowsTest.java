@@ -14,7 +14,6 @@ import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -293,12 +292,12 @@ class UnusualRowsTest {
                 statement.setString(1, name);
                 statement.setString(2, key);
                 statement.setString(3, payload);
-                return id(connection, statement);
+                return id(statement);
             }
         });
     }
 
-    private static UUID id(Connection connection, PreparedStatement statement) throws SQLException {
+    private static UUID id(PreparedStatement statement) throws SQLException {
         try (ResultSet rows = statement.executeQuery()) {
             rows.next();
             return rows.getObject(1, UUID.class);

@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -37,7 +36,13 @@ final class CopyPipeline extends ContenderPipeline.Threaded {
     }
 
     private void run() {
-        Map<String, ?> settings = Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
+        Map<String, Object> settings = Map.of(
+                ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
+                1_000,
+                ConsumerConfig.GROUP_ID_CONFIG,
+                group(),
+                ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
+                false);
         try (TopicScan consumer = new TopicScan(servers.bootstrapServers(), List.of(database.rawTopic()), settings);
                 KafkaProducer<byte[], byte[]> producer = servers.producer(Map.<String, Object>of(
                         ProducerConfig.TRANSACTIONAL_ID_CONFIG, group(), ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 2))) {
@@ -55,7 +60,7 @@ final class CopyPipeline extends ContenderPipeline.Threaded {
                     startNanos = System.nanoTime();
                     producer.beginTransaction();
                 }
-                producer.send(
+                var unused = producer.send(
                         new ProducerRecord<>(database.limitTopic(), null, null, row.key(), row.value(), row.headers()));
             }
             if (uncommitted > 0 && System.nanoTime() - startNanos >= commitIntervalNanos) {
@@ -63,7 +68,7 @@ final class CopyPipeline extends ContenderPipeline.Threaded {
                 consumer.assignment()
                         .forEach(partition ->
                                 offsets.put(partition, new OffsetAndMetadata(consumer.position(partition))));
-                producer.sendOffsetsToTransaction(offsets, new ConsumerGroupMetadata(group()));
+                producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata());
                 producer.commitTransaction();
                 done.addAndGet(uncommitted);
                 uncommitted = 0;

@@ -130,7 +130,7 @@ abstract class ReplicationStreamPipeline extends ContenderPipeline.Threaded {
 
         @Override
         void onInsert(ByteBuffer message) {
-            producer.send(new ProducerRecord<>(topic, bytes(message)), (metadata, failure) -> {
+            var unused = producer.send(new ProducerRecord<>(topic, bytes(message)), (metadata, failure) -> {
                 if (failure == null) {
                     done.incrementAndGet();
                 } else {

@@ -26,7 +26,7 @@ final class ConsoleDrain {
     private static final int DUE_BACKLOG = 10_000;
     private static final int BATCH = 250;
     private static final int PAIRS = 16;
-    private static final Duration WARM_UP = Duration.ofSeconds(120);
+    private static final Duration WARM_UP = Duration.ofMinutes(2);
     private static final Duration OPEN = Duration.ofSeconds(20);
 
     /** Ends each window, so that the reads that its tabs started count in it. */

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +36,7 @@ final class ConsoleTabs implements AutoCloseable {
 
     ConsoleTabs(TailraceConfig config) {
         console = new Console(config, new ConsoleOptions(false, true), clock.withZone(ZoneOffset.UTC));
-        server = ConsoleServer.start(console, new InetSocketAddress("127.0.0.1", 0), Map.of());
+        server = ConsoleServer.start(console, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Map.of());
     }
 
     /** Uses the JDK's blocking client, because its CPU time counts as the console's. */

@@ -41,6 +41,7 @@ record GrowthProcess(ServerAddresses servers, long postmaster, int divisor, Path
         }
     }
 
+    @SuppressWarnings("EnumOrdinal") // Only makes the names distinct.
     private String measure(GrowthItem item) throws Exception {
         int scale = item == GrowthItem.PAYLOADS ? 1 : divisor;
         // The large size runs first, so that cold code cannot lower a ratio.

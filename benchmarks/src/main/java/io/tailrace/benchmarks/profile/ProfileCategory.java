@@ -56,6 +56,8 @@ enum ProfileCategory {
 
     private final String text;
     private final boolean includesCallees;
+
+    @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
     private final List<String> prefixes;
 
     ProfileCategory(String text, boolean includesCallees, String... prefixes) {

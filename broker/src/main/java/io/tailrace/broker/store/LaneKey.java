@@ -54,6 +54,7 @@ public record LaneKey(String channel, String source, LaneType type, String key) 
     }
 
     /** Encodes this key. Strings are length-prefixed, so no encoded key is a prefix of another. */
+    @SuppressWarnings("EnumOrdinal") // The ordinal is stored: never reorder the constants.
     public ByteWriter writeTo(ByteWriter out) {
         return out.writeByte(type.ordinal() + 1)
                 .writeString(channel)

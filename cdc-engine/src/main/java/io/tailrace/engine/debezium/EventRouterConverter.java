@@ -61,6 +61,7 @@ public final class EventRouterConverter {
      *
      * @param headers its {@link VerbatimHeaders}
      */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
     public record Converted(@Nullable String orderingKey, byte @Nullable [] value, Headers headers) {}
 
     /** @param id takes the place of Debezium's run id */
@@ -173,6 +174,7 @@ public final class EventRouterConverter {
     }
 
     /** Rows that name their partition keep their order in it; other rows keep it for their key. */
+    @SuppressWarnings("ByteBufferBackingArray") // Debezium wraps a whole array.
     private static @Nullable String orderingKey(SourceRecord record) {
         Object key = record.kafkaPartition() == null ? record.key() : record.kafkaPartition();
         if (key == null) {

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param prefix null unless the change is a message
  * @param bytes approximate size in memory
  */
+@SuppressWarnings("ArrayRecordComponent") // Never compared, and a list would cost an object for each row.
 public record WalChange(
         WalLocation location,
         @Nullable ColumnLayout columns,

@@ -111,6 +111,7 @@ final class WalInterceptor {
         return value;
     }
 
+    @SuppressWarnings("ReferenceEquality") // The rows of a transaction share one instance.
     private WalLocation locationOf(ReplicationMessage message, long lsn) {
         Instant time = message.getCommitTime();
         // All changes of a transaction share one instance.

@@ -11,7 +11,6 @@ import io.tailrace.engine.source.MovedTables;
 import io.tailrace.engine.source.SourceDatabase;
 import java.nio.charset.StandardCharsets;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -40,7 +39,7 @@ public final class ChangeMapper {
     private final CaptureWarnings warnings;
     private final Pattern heartbeat;
     /** The mapper for each column list; empty for a table that is not captured. */
-    private final Map<ColumnLayout, Optional<TableRowMapper>> rowMappers = new IdentityHashMap<>();
+    private final IdentityHashMap<ColumnLayout, Optional<TableRowMapper>> rowMappers = new IdentityHashMap<>();
 
     // Commit time and transaction id are formatted once per transaction.
     private final InstantFormatter instantFormatter = new InstantFormatter();

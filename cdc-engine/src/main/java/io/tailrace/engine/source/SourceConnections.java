@@ -66,6 +66,7 @@ public final class SourceConnections {
         open.remove(connection);
     }
 
+    @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The set is concurrent.
     private Connection openTracked(Sessions factory) throws SQLException {
         if (aborted) {
             throw closingError();

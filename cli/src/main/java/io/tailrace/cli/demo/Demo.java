@@ -277,6 +277,7 @@ final class Demo {
         return "\n  " + String.join("\n  ", lines);
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
     private void reportProgress(String line, Object... arguments) {
         progress.accept("%5.1f s  %s".formatted(elapsedMs() / 1000.0, line.formatted(arguments)));
     }

@@ -44,7 +44,7 @@ final class DemoScenario {
     static final int FAILED_ATTEMPTS = 2;
 
     static final Duration MIN_DELAY = Duration.ofMillis(1_500);
-    static final Duration MAX_DELAY = Duration.ofMillis(4_000);
+    static final Duration MAX_DELAY = Duration.ofSeconds(4);
 
     private DemoScenario() {}
 }

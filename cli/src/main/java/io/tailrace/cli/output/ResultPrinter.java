@@ -154,6 +154,7 @@ public final class ResultPrinter {
     }
 
     /** Prefers the launcher's property, because Java only detects a terminal that is both standard input and output. */
+    @SuppressWarnings("SystemConsoleNull") // The launcher sets the property on JDKs where this is wrong.
     static boolean isTerminal() {
         String property = System.getProperty("tailrace.terminal");
         return property == null ? System.console() != null : Boolean.parseBoolean(property);

@@ -71,6 +71,7 @@ public final class RoutesVerbs extends Verb.Group {
                 names = {"-h", "--help"},
                 usageHelp = true,
                 description = "Show this help message and exit.")
+        @SuppressWarnings("UnusedVariable") // Picocli reads it.
         private boolean help;
 
         @Override
@@ -222,7 +223,7 @@ public final class RoutesVerbs extends Verb.Group {
             output.printList(warnings, "no likely secrets are unredacted in %d records".formatted(recordsRead));
             if (!warnings.isEmpty()) {
                 err().println(
-                                ("%d unredacted fields look like secrets in %d records: add their paths under redact if they are secret")
+                                "%d unredacted fields look like secrets in %d records: add their paths under redact if they are secret"
                                         .formatted(warnings.size(), recordsRead));
             }
             return warnings.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;

@@ -20,6 +20,7 @@ import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.router.OutboxRouter;
 import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -198,7 +199,7 @@ public class SecuredKafkaTest {
 
     @Test
     void oauthNeedsOnlyConfiguration() throws IOException {
-        HttpServer issuer = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        HttpServer issuer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         long now = Instant.now().getEpochSecond();
         // The broker's default validator accepts unsigned tokens.
         String token = base64("{\"alg\":\"none\"}") + "."

@@ -13,6 +13,7 @@ import io.tailrace.embedded.harness.ConfigTree;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -36,7 +37,7 @@ class LogVerbTest {
     @Test
     void changingVerbsAreLoggedAndSucceedWithoutKafka(Stack stack) throws IOException {
         try (Socket refusing = new Socket()) {
-            refusing.bind(new InetSocketAddress("127.0.0.1", 0));
+            refusing.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             configure(stack, "127.0.0.1:" + refusing.getLocalPort());
             run(0, "db migrate");
             run(0, "commands pause a");
@@ -64,7 +65,7 @@ class LogVerbTest {
     @Tag("long")
     void verbSucceedsIfKafkaHangs(Stack stack) throws IOException {
         try (ServerSocket silent = new ServerSocket()) {
-            silent.bind(new InetSocketAddress("127.0.0.1", 0));
+            silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             configure(stack, "127.0.0.1:" + silent.getLocalPort());
             run(0, "db migrate");
 

@@ -61,7 +61,7 @@ class OperatorChecksTest {
 
     @Test
     void takenPortIsRefusedBeforeAnyPartStarts(Stack stack) throws Exception {
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             configure(stack, taken.getLocalPort());
             // An engine that started would refuse the database, which is not migrated.
             assertThat(run("run", "engine").err()).contains("http: cannot listen");

@@ -134,12 +134,13 @@ class RoutesVerbsTest {
         }
         try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(ClientSettings.producer(kafka))) {
             String events = stack.namespace() + ".raw.events";
-            producer.send(
+            var unusedFirst = producer.send(
                     record(events, "event", "sales.order", "{\"customer\":{\"card\":\"4711\",\"pin\":\"4711\"}}"));
-            producer.send(
+            var unusedSecond = producer.send(
                     record(events, "event", "sales.order", "{\"lines\":[{\"apiKey\":4711}],\"tokenCount\":4711}"));
-            producer.send(record(events, "event", "stock.counted", "no JSON, password 4711"));
-            producer.send(record(stack.namespace() + ".raw.commands", "command", "charge", "{\"iban\":\"4711\"}"));
+            var unusedThird = producer.send(record(events, "event", "stock.counted", "no JSON, password 4711"));
+            var unusedFourth = producer.send(
+                    record(stack.namespace() + ".raw.commands", "command", "charge", "{\"iban\":\"4711\"}"));
             producer.flush();
         }
         CliResult result = tailrace(config, "routes", "lint", "-o", "json");

@@ -41,7 +41,7 @@ public record DueRecord(
 
     /** Estimates the heap size of this record while it is queued. */
     long heapBytes() {
-        long bytes = OVERHEAD_BYTES + key.length() + (value == null ? 0 : value.length());
+        long bytes = (long) OVERHEAD_BYTES + key.length() + (value == null ? 0 : value.length());
         for (Headers.Entry header : headers.entries()) {
             bytes += header.value() == null ? 0 : header.value().length();
         }

@@ -302,7 +302,8 @@ public final class KeyedWorkerPool implements AutoCloseable {
         if (!assignment.suspectStarted) {
             assignment.suspectStarted = true;
             // The timeout starts with the first suspect, which may have waited for those of other partitions.
-            timer.schedule(() -> endIsolation(assignment), isolationTimeout.toMillis(), TimeUnit.MILLISECONDS);
+            var unused =
+                    timer.schedule(() -> endIsolation(assignment), isolationTimeout.toMillis(), TimeUnit.MILLISECONDS);
         }
         return queue;
     }
@@ -331,7 +332,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
         if (queue.isEmpty()) {
             queues.remove(queue.id, queue);
         } else if (!wait.isZero()) {
-            timer.schedule(() -> markReady(queue), wait.toNanos(), TimeUnit.NANOSECONDS);
+            var unused = timer.schedule(() -> markReady(queue), wait.toNanos(), TimeUnit.NANOSECONDS);
         } else if (isActive(queue.assignment())) {
             addReady(queue);
         }

@@ -23,6 +23,7 @@ public enum NumberRange {
     FLOAT(float.class, Float.class, float[].class),
     DOUBLE(double.class, Double.class, double[].class, OptionalDouble.class);
 
+    @SuppressWarnings("ImmutableEnumChecker") // The set is unmodifiable.
     private final Set<Class<?>> types;
 
     NumberRange(Class<?>... types) {

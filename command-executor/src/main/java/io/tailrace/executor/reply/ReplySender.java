@@ -148,7 +148,7 @@ public final class ReplySender implements AutoCloseable {
     /** Runs the callback or resubmits the task, on any thread and possibly before this method returns. */
     private void produce(RowTask task, ExecutorReply reply, Runnable onAcknowledged) {
         try {
-            producer.send(toRecord(reply), (written, failure) -> {
+            var unused = producer.send(toRecord(reply), (written, failure) -> {
                 if (failure == null) {
                     if (reply.peer() == null) {
                         metrics.recordReply(reply.kind());

@@ -68,7 +68,7 @@ class HandlerContext implements CommandContext {
     public Connection connection() {
         if (connection == null) {
             throw new IllegalStateException(
-                    ("%s is external and has no connection; use a plain CommandHandler to write in the command's transaction")
+                    "%s is external and has no connection; use a plain CommandHandler to write in the command's transaction"
                             .formatted(handler.getClass().getName()));
         }
         return connection;

@@ -70,6 +70,7 @@ final class AddressGuard {
         return new CidrBlock(prefix, bits);
     }
 
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record CidrBlock(int[] prefix, int bits) {
 
         boolean contains(byte[] address) {

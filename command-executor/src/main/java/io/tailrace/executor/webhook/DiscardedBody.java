@@ -36,7 +36,7 @@ final class DiscardedBody implements HttpResponse.BodySubscriber<DiscardedBody> 
     @Override
     public void onSubscribe(Flow.Subscription newSubscription) {
         subscription = newSubscription;
-        deadline.completeOnTimeout(this, timeout.toMillis(), TimeUnit.MILLISECONDS)
+        var unused = deadline.completeOnTimeout(this, timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .thenAccept(ignored -> newSubscription.cancel());
         newSubscription.request(Long.MAX_VALUE);
     }

@@ -199,14 +199,14 @@ class CommandTableTest {
             connection.rollback();
             assertThat(exists(other, "written_by_the_handler")).isFalse();
 
-            Claim again = table.claim(connection, request(id, null, 1, 0));
+            table.claim(connection, request(id, null, 1, 0));
             execute(connection, "CREATE TABLE taken_back ()");
             table.rollbackToSavepoint(connection);
             assertThat(claim(other, id, null, 1, 0)).as("the lock stays").isEqualTo(Verdict.BUSY);
             other.rollback();
             connection.commit();
 
-            again = table.claim(connection, request(id, null, 1, 0));
+            Claim again = table.claim(connection, request(id, null, 1, 0));
             execute(connection, "CREATE TABLE written_by_the_handler ()");
             assertThat(table.completeAndCommit(connection, again, false)).isTrue();
             // No explicit commit: it was sent with the completion.

@@ -108,7 +108,7 @@ class OffsetTrackerTest {
         OffsetTracker tracker = from(0);
         long next = 0;
         long reads = 0;
-        long end = slow + others + hot;
+        long end = (long) slow + others + hot;
         while (tracker.commitOffset() < end
                 && (next < end || tracker.unsettledCount() > OffsetTracker.MAX_ROWS_PER_KEY)) {
             for (int i = 0; i < 100 && next < end; i++, next++, reads++) {

@@ -30,6 +30,7 @@ class FailurePolicyTest {
 
     private static final Instant NOW = Instant.parse("2026-03-29T01:59:59Z");
 
+    @SuppressWarnings("StaticAssignmentOfThrowable") // Only passed as a value.
     private static final SQLException CONNECTION_CLOSED = new SQLException("closed", "08003");
 
     @Test

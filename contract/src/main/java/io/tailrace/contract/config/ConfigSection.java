@@ -38,7 +38,7 @@ final class ConfigSection {
         this.report = report;
         report.sections.add(this);
         for (ConfigKey<?> key : ConfigKeys.ALL) {
-            boolean isSingleValue = !key.name().equals("*") && key.type() != ValueType.NAMES;
+            boolean isSingleValue = !key.name().equals("*") && !key.type().equals(ValueType.NAMES);
             boolean inherits = key.inherited() != null && !has(key.name());
             if (key.path().equals(prefix + key.name()) && isSingleValue && !inherits) {
                 read(key);
@@ -116,7 +116,7 @@ final class ConfigSection {
 
     private String textOf(ConfigKey<?> key) throws InvalidValueException {
         String name = key.name();
-        Object raw = key.type() == ValueType.COMMA_SEPARATED ? joinIfList(node.get(name)) : node.get(name);
+        Object raw = key.type().equals(ValueType.COMMA_SEPARATED) ? joinIfList(node.get(name)) : node.get(name);
         if (raw instanceof Map || raw instanceof List) {
             throw new InvalidValueException(
                     "must be a single value (" + key.type().displayName() + ")");

@@ -51,10 +51,10 @@ final class PlaceholderResolver {
     private String resolve(String text, boolean acceptsEmptyFile) throws InvalidValueException {
         Matcher matcher = PLACEHOLDER.matcher(text);
         StringBuilder resolved = new StringBuilder();
-        int end = 0;
+        int copied = 0;
         while (matcher.find()) {
-            resolved.append(text, end, matcher.start());
-            end = matcher.end();
+            resolved.append(text, copied, matcher.start());
+            copied = matcher.end();
             String expression = matcher.group(1);
             if (expression == null) {
                 resolved.append("${");
@@ -70,7 +70,7 @@ final class PlaceholderResolver {
                 resolved.append(resolveVariable(expression));
             }
         }
-        return resolved.append(text, end, text.length()).toString();
+        return resolved.append(text, copied, text.length()).toString();
     }
 
     private String resolveVariable(String expression) throws InvalidValueException {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A parsed path to a secret payload field or custom header.
  *
  * <p>Payload examples: {@code customer.card}, {@code items[*].card}, {@code [0].token}, {@code people.*.pin}, {@code
- * "a.b".c}. Header examples: {@code headers.api-key}, {@code headers.*}. A payload field named {@code headers} is
+ * "a.b".c}. Header examples: {@code headers.api-key}, {@code headers.*}. A payload field named "headers" is
  * written {@code $.headers}.
  *
  * @param text the path as configured

@@ -58,6 +58,6 @@ public record RetryPolicy(Duration base, Duration cap, int maxAttempts) {
         double exponential = base.toMillis() * Math.pow(2, Math.min(attempts - 1, 62));
         double jittered = exponential * (1 - JITTER + 2 * JITTER * random);
         // Round up so that a retry is never early.
-        return Duration.ofMillis((long) Math.min(cap.toMillis(), Math.ceil(jittered)));
+        return Duration.ofMillis((long) Math.min((double) cap.toMillis(), Math.ceil(jittered)));
     }
 }

@@ -28,7 +28,7 @@ class RetryTest {
         assertThat(RetryPolicy.COMMANDS.waitAfter(1, 0)).isEqualTo(Duration.ofSeconds(8));
         assertThat(RetryPolicy.COMMANDS.waitAfter(1, 0.5)).isEqualTo(Duration.ofSeconds(10));
         assertThat(RetryPolicy.COMMANDS.waitAfter(2, 0.999999999)).isEqualTo(Duration.ofSeconds(24));
-        assertThat(RetryPolicy.COMMANDS.waitAfter(7, 0.9)).isEqualTo(Duration.ofSeconds(600));
+        assertThat(RetryPolicy.COMMANDS.waitAfter(7, 0.9)).isEqualTo(Duration.ofMinutes(10));
     }
 
     @Test

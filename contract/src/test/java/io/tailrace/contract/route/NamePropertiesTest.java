@@ -86,8 +86,8 @@ class NamePropertiesTest {
         List<String> parts = new ArrayList<>(List.of(text.split("\\.", -1)));
         for (String part : parts) {
             if (part.isEmpty()
-                    || FIRST_CHARS.indexOf(part.charAt(0)) < 0
-                            && !Character.toString(part.charAt(0)).matches("[a-zA-Z]")) {
+                    || (FIRST_CHARS.indexOf(part.charAt(0)) < 0
+                            && !Character.toString(part.charAt(0)).matches("[a-zA-Z]"))) {
                 return false;
             }
             if (!part.chars()

@@ -194,10 +194,10 @@ public record DeadLetter(
 
     /** Whether the original could not be parsed, so that the headers may be incomplete. */
     boolean isMalformedRow() {
-        return Reason.of(reason()).filter(Reason.MALFORMED::equals).isPresent()
+        return (Reason.of(reason()).filter(Reason.MALFORMED::equals).isPresent()
                         // For a command, the executor that rejects the row overwrites the stage.
                         && (channel.equals(Topics.COMMANDS)
-                                || text(HeaderName.STAGE).equals("capture"))
+                                || text(HeaderName.STAGE).equals("capture")))
                 || isControlRecord();
     }
 

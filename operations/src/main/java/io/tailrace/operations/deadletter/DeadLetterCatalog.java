@@ -86,7 +86,7 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
         if (letters == origin) {
             return this;
         }
-        Map<DeadLetter, Entry> known = new IdentityHashMap<>(letters.size());
+        IdentityHashMap<DeadLetter, Entry> known = new IdentityHashMap<>(letters.size());
         entries.forEach(entry -> known.put(entry.letter(), entry));
         Map<ErrorPattern, String> errorIds = new HashMap<>();
         Map<Cause, Cause> causes = new HashMap<>();

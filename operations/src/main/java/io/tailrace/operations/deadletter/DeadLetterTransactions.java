@@ -121,6 +121,7 @@ final class DeadLetterTransactions {
         }
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // A failed send fails the commit.
     private Completion tryOnce(
             OperatorSession session,
             Supplier<List<DeadLetter>> letterReader,
@@ -135,7 +136,7 @@ final class DeadLetterTransactions {
                 List<DeadLetter> batch = firstBatch(letters.subList(letters.size() - remaining, letters.size()));
                 List<PlannedWrite> steps = plan.apply(batch);
                 producer.beginTransaction();
-                steps.forEach(step -> step.records().forEach(producer::send)); // A failed send fails the commit.
+                steps.forEach(step -> step.records().forEach(producer::send));
                 producer.commitTransaction();
                 session.recordCommit();
                 steps.forEach(step -> done.add(step.row()));

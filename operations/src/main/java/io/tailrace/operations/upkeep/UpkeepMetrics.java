@@ -81,17 +81,18 @@ public final class UpkeepMetrics {
     }
 
     void recordDispatched(OverdueCounts rows) {
-        dispatched.forEach(counter -> counter.increment(rows.pending()));
-        announced.forEach(counter -> counter.increment(rows.dead()));
+        dispatched.forEach(counter -> counter.increment((double) rows.pending()));
+        announced.forEach(counter -> counter.increment((double) rows.dead()));
     }
 
     void recordExpired(String channel, long letters) {
         counters("expired.letters", "Expired dead letters", tags.and("x", channel))
-                .forEach(counter -> counter.increment(letters));
+                .forEach(counter -> counter.increment((double) letters));
     }
 
     void recordPurged(String table, long rows) {
-        counters("purged.rows", "Deleted rows", tags.and("table", table)).forEach(counter -> counter.increment(rows));
+        counters("purged.rows", "Deleted rows", tags.and("table", table))
+                .forEach(counter -> counter.increment((double) rows));
     }
 
     void recordFailure(Job job) {

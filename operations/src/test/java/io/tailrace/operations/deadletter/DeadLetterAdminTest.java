@@ -327,6 +327,7 @@ class DeadLetterAdminTest {
         assertEachRowOnceInOrder(1000);
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // A failed send fails the commit.
     @Test
     void abortsOpenTransactionOfStalledOperatorBeforeReading() {
         dlq.addEvents(10, 2);

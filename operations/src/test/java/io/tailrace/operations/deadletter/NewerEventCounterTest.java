@@ -248,7 +248,7 @@ class NewerEventCounterTest {
                 .put(HeaderName.KIND, "event")
                 .put(HeaderName.SEQ, "1")
                 .build();
-        producer.send(new ProducerRecord<>(
+        var unused = producer.send(new ProducerRecord<>(
                 config.topicNames().rawEvents(),
                 null,
                 Bytes.utf8(key).array(),
@@ -266,7 +266,7 @@ class NewerEventCounterTest {
 
     private void writeChangelog(String key, int offset, byte @org.jspecify.annotations.Nullable [] value) {
         LaneKey lane = LaneKey.of(Topics.EVENTS, config.ceSource(), key, "row-" + offset);
-        producer.send(new ProducerRecord<>(
+        var unused = producer.send(new ProducerRecord<>(
                 changelog(), lane.rowKey(new Place(1, offset)).array(), value));
         producer.flush();
     }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class ReplayJobsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String COMPLETE = "status = 'COMPLETED', completed_at = now()";
 
     private TableFixture tables;

@@ -354,7 +354,7 @@ class LostRowReconcilerTest {
             producer.beginTransaction();
             long then = System.currentTimeMillis() - ago.toMillis();
             for (Headers headers : records) {
-                producer.send(
+                var unused = producer.send(
                         new ProducerRecord<>(topic, 0, then, new byte[1], new byte[1], KafkaHeaders.toKafka(headers)));
             }
             producer.commitTransaction();

@@ -119,9 +119,10 @@ public final class HiddenDeadLetterCopier {
         }
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // A failed send fails the commit.
     private static void commit(KafkaProducer<byte[], byte[]> producer, List<ProducerRecord<byte[], byte[]>> batch) {
         producer.beginTransaction();
-        batch.forEach(producer::send); // A failed send fails the commit.
+        batch.forEach(producer::send);
         producer.commitTransaction();
         batch.clear();
     }

@@ -152,12 +152,12 @@ public final class RecordDecoder {
     private boolean isIncomplete(RawRecord record, RecordKind kind) {
         boolean isForExecutors = kinds.contains(RecordKind.DEAD);
         boolean isTruncated = record.text(HeaderName.STAGE).equals(CAPTURE_STAGE)
-                || !isForExecutors
+                || (!isForExecutors
                         && record.headers()
                                 .reason()
                                 .filter(Reason.TOO_LARGE::equals)
                                 .isPresent()
-                        && record.text(HeaderName.PAYLOAD).equals("omitted");
+                        && record.text(HeaderName.PAYLOAD).equals("omitted"));
         return (kind == RecordKind.REPLAY || kind == RecordKind.EVENT) && isTruncated;
     }
 

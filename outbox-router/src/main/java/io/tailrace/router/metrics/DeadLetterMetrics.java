@@ -49,6 +49,7 @@ public final class DeadLetterMetrics {
     }
 
     /** Records a dead letter, replacing an earlier one with the same id. */
+    @SuppressWarnings("EnumOrdinal") // The table is kept in memory only.
     public void onDeadLetter(Bytes rowId, @Nullable Reason reason, long writtenAtMs) {
         onTombstone(rowId);
         // An unknown reason from a newer release is counted as malformed.

@@ -141,7 +141,7 @@ public final class RouterMetrics {
     /**
      * Replaces the series of unwritable topics.
      *
-     * @param states the {@code state} label, by topic
+     * @param states the value of the label "state", by topic
      */
     public void topicsDown(Map<String, String> states) {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();

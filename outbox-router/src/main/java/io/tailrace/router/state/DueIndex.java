@@ -270,6 +270,7 @@ public final class DueIndex implements LaneTimers {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // Equal entries may stand in several places.
     private static boolean isLast(ByteStore.Entry entry, List<ByteStore.Entry> entries, int size) {
         return entries.size() == size && entry == entries.get(size - 1);
     }

@@ -28,6 +28,7 @@ public record HistorySection(ByteStore store, Section section) {
     }
 
     /** Starts a key. */
+    @SuppressWarnings("EnumOrdinal") // The ordinal is stored: never reorder the constants.
     public ByteWriter key() {
         return new ByteWriter(96).writeByte(section.ordinal() + 1);
     }
@@ -76,6 +77,7 @@ public record HistorySection(ByteStore store, Section section) {
         }
     }
 
+    @SuppressWarnings("EnumOrdinal") // The ordinal is stored: never reorder the constants.
     private Bytes end() {
         return new ByteWriter(1).writeByte(section.ordinal() + 2).toBytes();
     }

@@ -41,7 +41,7 @@ class RecordDecoderTest {
             }
         }
         Bytes key = random.nextInt(10) == 0 ? null : Bytes.utf8("k");
-        RawRecord record = new RawRecord("t", 0, Math.abs(random.nextLong()), key, null, headers.build());
+        RawRecord record = new RawRecord("t", 0, random.nextLong() >>> 1, key, null, headers.build());
         DecodeResult result = (random.nextBoolean()
                         ? ALL_KINDS_DECODER
                         : RecordDecoder.ofRaw(RecordKind.EVENT, RecordKind.COMMAND))
@@ -114,6 +114,7 @@ class RecordDecoderTest {
         return new RawRecord("t", 0, 42, Bytes.utf8("k"), null, headers);
     }
 
+    @SuppressWarnings("EnumOrdinal") // Picks a random constant.
     private static Bytes randomValue(Random random, HeaderName name) {
         return switch (random.nextInt(5)) {
             case 0 -> Bytes.utf8("");

@@ -48,7 +48,7 @@ class LanePropertiesTest {
         Set<Long> dead = new HashSet<>();
         RowDispatcher attempt = (key, row) -> Optional.of(attempt(row, random, delivered, dead, 0));
         long now = 0;
-        long rows = 5 + random.nextInt(40);
+        long rows = 5L + random.nextInt(40);
         for (long offset = 0; offset < rows; offset++) {
             LaneRow row = LaneRow.fresh(new Place(1, offset), RECORD);
             if (lanes.isBlocked(LANE)) {

@@ -305,7 +305,7 @@ class CommandRoutingTest {
             driver.reply(RecordKind.DONE, "a", "k", 2, "1:10", Map.of());
             assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
             // The DONE reply applied only to the old revision, so the row is still scheduled.
-            driver.advance(Duration.ofSeconds(3600));
+            driver.advance(Duration.ofHours(1));
             List<RouterTestDriver.OutputRecord> due = driver.read(COMMANDS);
             assertThat(due).extracting(RouterTestDriver.OutputRecord::id).containsExactly("a");
             assertThat(due.get(0).text(TURN)).isEqualTo("3");

@@ -139,7 +139,7 @@ class EventRoutingTest {
             assertThat(driver.readIds("shop.events.stock")).containsExactly("other");
 
             driver.destinations.remove(DESTINATION);
-            driver.advance(Duration.ofSeconds(300));
+            driver.advance(Duration.ofMinutes(5));
             assertThat(driver.readIds(DESTINATION))
                     .containsExactlyInAnyOrder("a", "b", "alone-1", "alone-2")
                     .containsSubsequence("a", "b")
@@ -268,7 +268,7 @@ class EventRoutingTest {
             assertThat(driver.readIds(DLQ)).isEmpty();
 
             driver.destinations.clear();
-            driver.advance(Duration.ofSeconds(300));
+            driver.advance(Duration.ofMinutes(5));
             assertThat(driver.readIds(DLQ)).isEmpty();
             List<String> out = driver.readIds(DESTINATION);
             assertThat(out).hasSize(14).containsSubsequence(keyed).containsSubsequence(unkeyed);

@@ -103,7 +103,7 @@ class RoutingRulesTest {
             driver.advance(Duration.ofMillis(1_200));
             assertThat(driver.readIds("sales")).containsExactly("a");
             assertThat(driver.readIds("shop.events.stock")).isEmpty();
-            driver.advance(Duration.ofMillis(11_000));
+            driver.advance(Duration.ofSeconds(11));
             assertThat(driver.readIds("shop.events.stock")).containsExactly("b");
         }
     }

@@ -208,7 +208,7 @@ class StoppedEventKeyTest {
             ids.forEach(id -> driver.sendEvent(id, "ledger.posted", "k"));
             driver.advance(Duration.ofHours(1));
             driver.destinations.clear();
-            driver.advance(Duration.ofSeconds(300));
+            driver.advance(Duration.ofMinutes(5));
             assertThat(driver.readIds(DLQ)).isEmpty();
             assertThat(driver.readIds(DESTINATION)).containsExactlyElementsOf(ids);
         }

@@ -35,7 +35,7 @@ class StreamsSettingsTest {
         String[] required = command.split(" --config ");
         assertThat(required).hasSizeGreaterThan(4);
         for (int i = 1; i < required.length; i++) {
-            String[] setting = required[i].split("=");
+            String[] setting = required[i].split("=", -1);
             assertThat(String.valueOf(settings.get(StreamsConfig.topicPrefix(setting[0]))))
                     .as(setting[0])
                     .isEqualTo(setting[1]);

@@ -109,7 +109,8 @@ class TopicMetricsTest {
             for (int n = 0; n < 2_500; n++) {
                 Headers row = RouterTestDriver.rawHeaders("e" + n, "sales.order", "k", RecordKind.EVENT)
                         .with(HeaderName.CE_TIME, committed.plusMillis(n).toString());
-                producer.send(new ProducerRecord<>(topics.rawEvents(), 0, key, new byte[1], KafkaHeaders.toKafka(row)));
+                var unused = producer.send(
+                        new ProducerRecord<>(topics.rawEvents(), 0, key, new byte[1], KafkaHeaders.toKafka(row)));
             }
             producer.flush();
             // The count is extrapolated from a sample.
@@ -144,7 +145,7 @@ class TopicMetricsTest {
     private void writeDeadLetter(String id, @Nullable String reason) {
         Headers headers =
                 Headers.builder().putIfPresent(HeaderName.REASON, reason).build();
-        producer.send(new ProducerRecord<>(
+        var unused = producer.send(new ProducerRecord<>(
                 config.topicNames().deadLetters(Topics.EVENTS),
                 null,
                 Bytes.utf8(id).array(),

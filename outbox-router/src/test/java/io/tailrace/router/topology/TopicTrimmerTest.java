@@ -127,7 +127,7 @@ class TopicTrimmerTest {
                 new ByteArraySerializer(),
                 new ByteArraySerializer())) {
             for (int i = 0; i < records; i++) {
-                producer.send(new ProducerRecord<>(topic, "x".getBytes(StandardCharsets.UTF_8)));
+                var unused = producer.send(new ProducerRecord<>(topic, "x".getBytes(StandardCharsets.UTF_8)));
             }
         }
     }

@@ -8,6 +8,7 @@ import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -91,7 +92,7 @@ final class LongOutage {
     /** Keeps other processes from being assigned a stopped server's port. Connections to it are still refused. */
     private static void reserve(Socket socket, int port) throws IOException {
         socket.setReuseAddress(true);
-        socket.bind(new InetSocketAddress("127.0.0.1", port));
+        socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     }
 
     private void hold(String state, Duration time) {

@@ -21,6 +21,7 @@ public record RowId(Table table, int writer, int number) {
     private static final int TABLE_SHIFT = 16;
     private static final int WRITER_MASK = 0xffff;
 
+    @SuppressWarnings("EnumOrdinal") // Ids last for one proof only.
     public UUID uuid() {
         return new UUID(MAGIC | (long) table.ordinal() << TABLE_SHIFT | writer, number);
     }

@@ -179,6 +179,7 @@ final class WorkloadStatements {
         }
     }
 
+    @SuppressWarnings("EnumOrdinal") // An index into an array in memory.
     private RowId nextId(Table table) {
         return new RowId(table, writer, next[table.ordinal()]++);
     }

@@ -20,7 +20,7 @@ final class HotKeyTrial {
     /** Consecutive failing rows at the head of the key. Each is retried once and then becomes a dead letter. */
     private static final int FAILING_ROWS = 2;
 
-    private static final Duration MEASUREMENT_TIME = Duration.ofMillis(2_000);
+    private static final Duration MEASUREMENT_TIME = Duration.ofSeconds(2);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
     private static final String KEY = "hot";
 

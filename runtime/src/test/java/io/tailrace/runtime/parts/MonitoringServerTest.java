@@ -3,6 +3,7 @@ package io.tailrace.runtime.parts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.HttpConfig;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -24,7 +25,7 @@ class MonitoringServerTest {
         try (MonitoringServer listener =
                 MonitoringServer.start(new HttpConfig(true, "127.0.0.1", 0), () -> "", List::of)) {
             for (int i = 0; i < 4; i++) {
-                Socket socket = new Socket("127.0.0.1", listener.port());
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), listener.port());
                 stalledClients.add(socket);
                 socket.getOutputStream().write("GET".getBytes(StandardCharsets.US_ASCII));
             }

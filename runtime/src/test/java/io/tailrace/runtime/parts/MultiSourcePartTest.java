@@ -91,6 +91,7 @@ class MultiSourcePartTest {
     }
 
     /** A replacement is created from the startup configuration. */
+    @SuppressWarnings("ReferenceEquality") // The same instance must be passed on.
     @Test
     void reloadReachesAllPartsAndTheirReplacements() {
         try (Part parts = parts()) {

@@ -113,7 +113,7 @@ class ConsoleMountTest {
     void formsPassSpringSecuritysCsrfFilter(Stack stack) throws Exception {
         TailraceConfig config = prepare(stack);
         var tomcat = new TomcatServletWebServerFactory(0);
-        tomcat.setAddress(InetAddress.getByName("127.0.0.1"));
+        tomcat.setAddress(InetAddress.getLoopbackAddress());
         // In an application, Boot's encoding filter does this before the CSRF filter reads the form.
         tomcat.addContextCustomizers(context -> context.setRequestCharacterEncoding("UTF-8"));
         var application = new AnnotationConfigServletWebServerApplicationContext();
