@@ -17,7 +17,7 @@ public final class ChildJvm extends JavaProcess {
             .toList();
 
     private ChildJvm(String mainClass, String classPath, List<String> command) {
-        super(mainClass, classPath, command, null);
+        super(mainClass, HangUpSignal.RESTORING_WRAPPER, classPath, command, null);
     }
 
     public static Builder of(Class<?> main) {

@@ -116,15 +116,9 @@ class ConfigReloaderTest {
     }
 
     @Test
-    void sighupTriggersReload() throws Exception {
+    void requestedReloadReportsThatNothingHasChanged() throws Exception {
         try (ConfigReloader reloader = reloader(write("sales"), NEVER)) {
-            ReloadSignal.install(reloader::requestReload);
-            new ProcessBuilder(
-                            "kill",
-                            "-HUP",
-                            Long.toString(ProcessHandle.current().pid()))
-                    .start()
-                    .waitFor();
+            reloader.requestReload();
             assertThat(next(logged)).isEqualTo("INFO Configuration read again, nothing has changed");
         }
     }

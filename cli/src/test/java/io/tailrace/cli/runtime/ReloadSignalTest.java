@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.testkit.HangUpSignal;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -32,6 +33,7 @@ class ReloadSignalTest {
                         SCRIPT.toString(), "-qc", "exec \"$JAVA\" \"$MAIN\" \"$LOG\"", "/dev/null")
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD);
+        builder.command().addAll(0, HangUpSignal.RESTORING_WRAPPER);
         builder.environment()
                 .putAll(Map.of(
                         "SHELL",

@@ -22,7 +22,7 @@ public class JavaProcess implements AutoCloseable {
     /** The class path of this JVM. */
     public static final String CLASS_PATH = System.getProperty("java.class.path");
 
-    protected static final Duration EXIT_TIMEOUT = Duration.ofSeconds(120);
+    protected static final Duration EXIT_TIMEOUT = Duration.ofMinutes(2);
 
     private static final int TAIL_LINES = 60;
     private static final Set<Process> ALIVE = ConcurrentHashMap.newKeySet();
@@ -46,9 +46,16 @@ public class JavaProcess implements AutoCloseable {
      * @param log the file that standard error is appended to; null merges it into the output
      */
     public JavaProcess(String name, String classPath, List<String> arguments, @Nullable Path log) {
+        this(name, List.of(), classPath, arguments, log);
+    }
+
+    /** @param wrapper a command that replaces itself with the JVM, such as {@code env}; may be empty */
+    protected JavaProcess(
+            String name, List<String> wrapper, String classPath, List<String> arguments, @Nullable Path log) {
         this.name = name;
         this.log = log;
-        ProcessBuilder builder = new ProcessBuilder(System.getProperty("java.home") + "/bin/java");
+        ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(wrapper));
+        builder.command().add(System.getProperty("java.home") + "/bin/java");
         builder.command().addAll(arguments);
         builder.environment().put("CLASSPATH", classPath);
         if (log == null) {
