@@ -92,6 +92,28 @@ class TailraceTest {
     }
 
     @Test
+    void configCheckWarnsOfSourceThatIsNoUriReference() throws IOException {
+        String yaml =
+                "namespace: shop\nkafka: {bootstrap-servers: 'localhost:9092'}\nsource: {user: u, database: my shop%s}\n";
+        CliResult unnamed = CliRunner.tailrace(
+                "config",
+                "check",
+                "--file-only",
+                "-c",
+                writeConfig(yaml.formatted("")).toString());
+        assertThat(unnamed.exitCode()).isEqualTo(ExitCodes.OK);
+        assertThat(unnamed.err()).contains("ce_source 'shop/my shop' is no URI reference", "Set source.name");
+
+        CliResult named = CliRunner.tailrace(
+                "config",
+                "check",
+                "--file-only",
+                "-c",
+                writeConfig(yaml.formatted(", name: main")).toString());
+        assertThat(named.err()).isEmpty();
+    }
+
+    @Test
     void configCheckReportsAllProblems() throws IOException {
         Path file = writeConfig("namespace: shop\nsource:\n  prot: 5432\n  database: shop\n");
         CliResult result = CliRunner.tailrace("config", "check", "-c", file.toString());

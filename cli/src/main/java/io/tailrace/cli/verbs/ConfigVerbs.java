@@ -13,9 +13,12 @@ import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.runtime.config.InvalidConfigException;
 import java.io.PrintWriter;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -60,6 +63,9 @@ public final class ConfigVerbs extends Verb.Group {
                 warnings.addAll(
                         IneffectiveSettings.find(loadedConfig, jars.handlers().names()));
                 warnings.addAll(KafkaPropertiesValidator.warnings(loadedConfig.kafka()));
+                loadedConfig
+                        .eachSource()
+                        .forEach(source -> ceSourceWarning(source).ifPresent(warnings::add));
                 warnings.forEach(warning -> err().println("warning: " + warning));
                 if (output.isJson()) {
                     output.printJson(List.of());
@@ -81,6 +87,21 @@ public final class ConfigVerbs extends Verb.Group {
                 output.printList(e.problems().stream().map(CheckVerb::row).toList(), "");
                 return ExitCodes.REFUSED;
             }
+        }
+
+        /** The name is not encoded, because stored rows and consumers already know the source by it. */
+        private static Optional<String> ceSourceWarning(TailraceConfig source) {
+            try {
+                if (new URI(source.ceSource()).toASCIIString().equals(source.ceSource())) {
+                    return Optional.empty();
+                }
+            } catch (URISyntaxException e) {
+                // Reported below, like a name that is not ASCII.
+            }
+            return Optional.of(
+                    ("ce_source '%s' is no URI reference, so consumers that parse CloudEvents will reject every event."
+                                    + " Set source.name before the first db migrate; it cannot be changed afterwards")
+                            .formatted(source.ceSource()));
         }
 
         private static OutputRow row(Problem problem) {
