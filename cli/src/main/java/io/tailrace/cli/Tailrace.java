@@ -25,10 +25,12 @@ import io.tailrace.cli.verbs.SubscriptionsVerbs;
 import io.tailrace.cli.verbs.TraceVerb;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.runtime.config.LocaleCharset;
+import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.TimeZone;
 import java.util.UUID;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -95,6 +97,8 @@ final class Tailrace extends Verb {
     public static void main(String[] arguments) {
         // Some locales format numbers with digits and separators that SQL and scripts cannot parse.
         Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
+        // Turns IST into Asia/Kolkata, for the plain JDBC connections to embedded servers.
+        TimeZone.setDefault(TimeZone.getTimeZone(ZoneId.systemDefault()));
         StandardOutput out = new StandardOutput();
         int code = commandLine(arguments).setOut(out.writer()).execute(arguments);
         ClassList.finish(code == ExitCodes.OK);

@@ -146,9 +146,7 @@ public final class ConnectFailure extends SQLException {
         if (errorText.contains("unsupported startup parameter")) {
             return "remove it from source.properties, or add it to the pooler's ignore_startup_parameters";
         }
-        return state.startsWith("42") || state.startsWith("22")
-                ? "check source.properties.options and the JVM's time zone"
-                : null;
+        return state.startsWith("42") || state.startsWith("22") ? "check source.properties.options" : null;
     }
 
     private static @Nullable String fixForDriver(String state, String errorText, SQLException error) {

@@ -90,6 +90,10 @@ public final class SessionSettings {
                     "'pg_catalog, ' || pg_catalog.current_setting('search_path')",
                     local));
         }
+        if (purpose == SessionPurpose.ENGINE) {
+            // The stream prints run_at in this zone. In others, an old date has an offset with seconds.
+            settings.add("TimeZone=UTC");
+        }
         if (purpose == SessionPurpose.CONSOLE) {
             settings.add("max_parallel_workers_per_gather=0");
         }

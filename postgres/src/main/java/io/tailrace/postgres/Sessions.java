@@ -77,6 +77,10 @@ public final class Sessions {
      * @throws ConnectFailure when the login fails
      */
     public Connection open() throws SQLException {
+        return JvmTimeZone.open(this::openOnce);
+    }
+
+    private Connection openOnce() throws SQLException {
         BaseConnection connection = login();
         try {
             return prepare(connection);
