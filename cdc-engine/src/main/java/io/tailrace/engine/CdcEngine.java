@@ -243,7 +243,7 @@ public final class CdcEngine implements Part {
         }
     }
 
-    /** Executes one run under the lease. Returns why it ended; empty if another engine holds the lease. */
+    /** Executes one run under the lease. Returns its failure; empty after a planned end, or without the lease. */
     private String acquireLeaseAndRun() {
         try {
             setInterruptible(true);

@@ -10,10 +10,12 @@ import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.recovery.GapRecovery;
 import io.tailrace.engine.recovery.RecoveryReport;
 import io.tailrace.engine.recovery.RecoveryRequest;
+import io.tailrace.engine.source.CommitProbe;
 import io.tailrace.engine.source.SourceConnections;
 import io.tailrace.engine.source.SourceDatabase;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,6 +26,8 @@ import java.util.function.Consumer;
  * connections.
  */
 public final class EngineOperations {
+
+    private static final Duration PROBE_TIMEOUT = Duration.ofMinutes(1);
 
     private final TailraceConfig config;
     private final SourceDatabase source;
@@ -50,9 +54,21 @@ public final class EngineOperations {
         EngineTopics topics = new EngineTopics(config);
         EngineTopics.TopicIds ids = topics.ids();
         Optional<WalPosition> last = topics.lastPosition(ids);
-        SourceState facts = source.readState(last).withSlot(before.slot());
+        SourceState facts = readState(last).withSlot(before.slot());
         PreflightResult result = preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands());
         return messages(facts.owner().isPresent() ? result.problems() : result.sourceProblems());
+    }
+
+    /** An engine that streams from the slot has verified the WAL itself. */
+    private SourceState readState(Optional<WalPosition> last) throws SQLException {
+        try {
+            return source.readVerifiedState(last, PROBE_TIMEOUT);
+        } catch (SQLException e) {
+            if (!CommitProbe.SLOT_IN_USE.equals(e.getSQLState())) {
+                throw e;
+            }
+            return source.readState(last);
+        }
     }
 
     /** Like {@link #refusals}, but checks only the database. */

@@ -25,6 +25,7 @@ import io.tailrace.engine.publish.ResumeCursor;
 import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SlotMonitor;
 import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.engine.source.SynchronousStandbys;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +33,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +61,13 @@ final class EngineRun {
     /** Interval of status updates to the server, unless {@code wal_sender_timeout} requires a shorter one. */
     private static final Duration STATUS_INTERVAL = Duration.ofSeconds(10);
 
+    private static final String PLANNED_END = "";
+
+    /** How long a run lasts that may not confirm: at least a minute by default, and several times its own startup. */
+    private static final int HEARTBEATS_PER_ADVANCE = 12;
+
+    private static final int STARTUPS_PER_ADVANCE = 5;
+
     private final TailraceConfig config;
     private final SourceDatabase source;
     private final PreflightCheck preflight;
@@ -69,6 +78,7 @@ final class EngineRun {
     private final BatchListener listener;
     private final CompletableFuture<String> ended = new CompletableFuture<>();
 
+    private boolean amongStandbys;
     private @Nullable RawProducer producer;
     private @Nullable ExecutorService topicWatch;
     private @Nullable BatchPublisher publisher;
@@ -131,20 +141,21 @@ final class EngineRun {
         Optional<WalPosition> last = rawProducer.takeOverPosition(ids);
         startupTimer.complete(StartupStep.POSITION);
         // Read again: the previous holder could advance slot and position until it was terminated and fenced.
-        SourceState facts = source.readState(last);
+        SourceState facts = source.readVerifiedState(last, Duration.ZERO);
         WalPosition from = resolveStartPosition(
                         preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands()), rawProducer)
                 .withDefaultTimes(progress.databaseNowMicros() / 1_000);
         source.markStarted();
+        avoidStandingIn(from);
         int maxRecordBytes = topics.maxRecordBytes();
         source.storeRecordLimit(maxRecordBytes);
         startupTimer.complete(StartupStep.JUDGE);
         // The server does not report skipped rows. The next run's preflight check evaluates the change.
         slotMonitor.onPublicationChange(
                 from.resourceIds().publicationVersion(),
-                () -> ended.complete("the publication was altered and is checked again"));
+                () -> ended.complete("the publication or a partition was altered and is checked again"));
         topicWatch = topics.watch(ids, () -> ended.complete("a topic was deleted, so the topics are checked again"));
-        startStream(rawProducer, from, maxRecordBytes, Duration.ofMillis(facts.walSenderTimeoutMs()));
+        startStream(rawProducer, from, maxRecordBytes, facts);
         // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
         source.writeHeartbeat();
         LOG.info(
@@ -158,9 +169,16 @@ final class EngineRun {
     void completeStartup() {
         startupTimer.complete(StartupStep.STREAM);
         LOG.info("Engine startup completed: slot={} {}", config.slot(), startupTimer.text());
+        if (amongStandbys) {
+            // Counted from the first progress and scaled by the startup, so that even a slow run achieves something.
+            long millis = Math.max(
+                    config.engine().heartbeatInterval().toMillis() * HEARTBEATS_PER_ADVANCE,
+                    startupTimer.total().toMillis() * STARTUPS_PER_ADVANCE);
+            var unused = ended.completeOnTimeout(PLANNED_END, millis, TimeUnit.MILLISECONDS);
+        }
     }
 
-    /** Completes with the reason for ending the run. The caller may complete it too. */
+    /** Completes with the failure that ends the run, or an empty text for a planned end. The caller may complete it too. */
     CompletableFuture<String> ended() {
         return ended;
     }
@@ -209,6 +227,16 @@ final class EngineRun {
                 .toList();
     }
 
+    /** See {@link SynchronousStandbys}. Only an idle slot can be advanced, so such a run ends after a while. */
+    private void avoidStandingIn(WalPosition from) throws SQLException {
+        SynchronousStandbys standbys = source.synchronousStandbys();
+        amongStandbys = standbys.includeEngine();
+        slotMonitor.onStandbysChange(amongStandbys, () -> ended.complete(PLANNED_END));
+        if (amongStandbys) {
+            standbys.advanceSlot(from.commitLsn());
+        }
+    }
+
     private WalPosition resolveStartPosition(PreflightResult result, RawProducer rawProducer) throws SQLException {
         // Gaps are stored because they become invisible once the WAL has grown or the publication is repaired.
         Optional<String> logGap = result.gap(GapKind.LOG);
@@ -238,7 +266,7 @@ final class EngineRun {
         return from;
     }
 
-    private void startStream(RawProducer rawProducer, WalPosition from, int maxRecordBytes, Duration walSenderTimeout) {
+    private void startStream(RawProducer rawProducer, WalPosition from, int maxRecordBytes, SourceState facts) {
         BatchPublisher batchPublisher = new BatchPublisher(
                 new ChangeMapper(CaptureSettingsFactory.of(config, from.epoch(), maxRecordBytes), source.movedTables()),
                 new ResumeCursor(from),
@@ -256,13 +284,17 @@ final class EngineRun {
                 CommittedOffsetStore.class.getName(),
                 source.heartbeatQuery());
 
+        if (amongStandbys) {
+            DebeziumSettings.confirmNothing(settings);
+        }
+        Duration walSenderTimeout = Duration.ofMillis(facts.walSenderTimeoutMs());
         // While the queue is full, only these status updates keep the connection alive.
         settings.setProperty(
                 "status.update.interval.ms",
                 Long.toString(
                         min(STATUS_INTERVAL, walSenderTimeout.dividedBy(3)).toMillis()));
         progress.onRunStart();
-        WalStream walStream = new WalStream(batchPublisher::committed, settings, batchPublisher);
+        WalStream walStream = new WalStream(batchPublisher::committed, facts.tables(), settings, batchPublisher);
         stream = walStream;
         var unused = walStream.ended().thenAccept(cause -> ended.complete(FailureMessages.describe(cause)));
         walStream.start();

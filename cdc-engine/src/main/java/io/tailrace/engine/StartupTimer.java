@@ -53,14 +53,15 @@ final class StartupTimer {
         metrics.recordStartupStep(step, duration);
     }
 
+    /** The sum of the completed steps. */
+    Duration total() {
+        return Duration.ofNanos(stepStartNanos - startNanos);
+    }
+
     /** Formats all durations in milliseconds for a log line. */
     String text() {
         return durations.entrySet().stream()
                 .map(step -> step.getKey().text() + "=" + step.getValue().toMillis())
-                .collect(Collectors.joining(
-                        " ",
-                        "tookMs="
-                                + Duration.ofNanos(stepStartNanos - startNanos).toMillis() + " ",
-                        ""));
+                .collect(Collectors.joining(" ", "tookMs=" + total().toMillis() + " ", ""));
     }
 }

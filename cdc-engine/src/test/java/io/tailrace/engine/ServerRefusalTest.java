@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RealParts
 class ServerRefusalTest {
 
-    private static final String DATABASE = "shop";
+    static final String DATABASE = "shop";
 
     @TempDir
     Path directory;
@@ -169,7 +169,7 @@ class ServerRefusalTest {
         }
     }
 
-    private static EmbeddedPostgres startServer(Path data, String walLevel) {
+    static EmbeddedPostgres startServer(Path data, String walLevel) {
         return EmbeddedPostgres.builder()
                 .dataDirectory(data)
                 .setting("wal_level", walLevel)
@@ -177,11 +177,11 @@ class ServerRefusalTest {
                 .start();
     }
 
-    private static TailraceConfig config(Stack stack, EmbeddedPostgres server) {
+    static TailraceConfig config(Stack stack, EmbeddedPostgres server) {
         return EngineFixture.config(stack.namespace(), DATABASE, server.port(), stack.bootstrapServers());
     }
 
-    private static void migrate(String url, Stack stack) throws SQLException {
+    static void migrate(String url, Stack stack) throws SQLException {
         try (Connection connection = DriverManager.getConnection(url)) {
             Schema.migrate(
                     connection,
@@ -191,7 +191,7 @@ class ServerRefusalTest {
         }
     }
 
-    private static void capture(Stack stack, EmbeddedPostgres server, int rows, int total) throws SQLException {
+    static void capture(Stack stack, EmbeddedPostgres server, int rows, int total) throws SQLException {
         try (EngineFixture fixture = new EngineFixture(stack, config(stack, server)).started()) {
             execute(
                     server.jdbcUrl(DATABASE),
@@ -200,7 +200,7 @@ class ServerRefusalTest {
         }
     }
 
-    private static void execute(String url, String... statements) throws SQLException {
+    static void execute(String url, String... statements) throws SQLException {
         try (Connection connection = DriverManager.getConnection(url);
                 Statement statement = connection.createStatement()) {
             for (String sql : statements) {
@@ -209,7 +209,7 @@ class ServerRefusalTest {
         }
     }
 
-    private static void copy(Path from, Path to) throws IOException {
+    static void copy(Path from, Path to) throws IOException {
         List<Path> paths;
         try (Stream<Path> tree = Files.walk(from)) {
             paths = tree.toList();

@@ -50,7 +50,7 @@ class StallDetectorTest {
                     stack,
                     proxy,
                     "SELECT client_port FROM pg_stat_activity WHERE datname = '" + stack.database()
-                            + "' AND query LIKE 'SELECT pg_logical_emit_message%' AND application_name LIKE 'Debezium%'");
+                            + "' AND query LIKE 'SELECT pg_logical_emit_message%' AND application_name LIKE 'tailrace-stream-%'");
         }
     }
 

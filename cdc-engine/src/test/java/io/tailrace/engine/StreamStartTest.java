@@ -16,6 +16,7 @@ import io.tailrace.engine.source.SourceConnections;
 import io.tailrace.engine.source.SourceDatabase;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.errors.RetriableException;
@@ -76,7 +77,7 @@ class StreamStartTest {
     private static String streamUntilFailure(TailraceConfig config, WalPosition from) throws Exception {
         Properties settings = settings(config);
 
-        WalStream stream = new WalStream(() -> from, settings, changes -> false);
+        WalStream stream = new WalStream(() -> from, List.of(), settings, changes -> false);
         stream.start();
         try {
             return FailureMessages.describe(

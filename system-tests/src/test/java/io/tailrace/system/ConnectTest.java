@@ -182,6 +182,29 @@ class ConnectTest {
         assertThat(cluster.output()).noneMatch(line -> line.contains("Failed to discover"));
     }
 
+    @Test
+    @Tag("long")
+    void rowWithRenamedColumnFailsTheTaskUntilItIsRecovered() throws Exception {
+        cluster.call(
+                "POST",
+                "/connectors",
+                cluster.connector("tailrace-capture.json").toString());
+        routed.awaitRows(List.of(app.insertEvent("shop.placed", "before", 0)));
+        stack.execute("""
+                BEGIN;
+                ALTER TABLE %1$s RENAME payload TO body;
+                INSERT INTO %1$s (event_name, ordering_key, body) VALUES ('shop.placed', 'renamed', '{"n": 0}');
+                ALTER TABLE %1$s RENAME body TO payload;
+                COMMIT""".formatted(TestApplication.EVENTS));
+        awaitFailure("there is no column payload");
+
+        pipeline.run("engine recover --from-table");
+        writers.start();
+        cluster.call("POST", CONNECTOR + "/restart?includeTasks=true&onlyFailed=true", "");
+        awaitMore();
+        assertEachOnceAndInOrder("a renamed column");
+    }
+
     private void configure(ObjectNode connector) {
         cluster.call("PUT", CONNECTOR + "/config", connector.path("config").toString());
     }

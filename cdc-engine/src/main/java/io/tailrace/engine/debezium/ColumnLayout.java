@@ -1,46 +1,37 @@
 package io.tailrace.engine.debezium;
 
-import io.debezium.connector.postgresql.connection.ReplicationMessage.Column;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The column names of a captured table in WAL order, with lookup by name. Rows share one instance until the table is
- * altered.
- */
+/** The names of a row's values, with lookup by name. The rows of a table share one instance until it is altered. */
 public final class ColumnLayout {
 
-    private final String[] names;
     private final Map<String, Integer> indexes = new HashMap<>();
+    private final @Nullable String problem;
 
-    private ColumnLayout(String[] names) {
-        this.names = names;
-        for (int i = 0; i < names.length; i++) {
+    private ColumnLayout(Collection<String> names, @Nullable String problem) {
+        this.problem = problem;
+        for (String name : names) {
             // Interned, so that a look-up by a constant compares no characters.
-            indexes.put(names[i].intern(), i);
+            indexes.put(name.intern(), indexes.size());
         }
-    }
-
-    static ColumnLayout of(List<Column> row) {
-        return new ColumnLayout(row.stream().map(Column::getName).toArray(String[]::new));
     }
 
     public static ColumnLayout named(Collection<String> names) {
-        return new ColumnLayout(names.toArray(String[]::new));
+        return new ColumnLayout(names, null);
     }
 
-    boolean matches(List<Column> row) {
-        if (row.size() != names.length) {
-            return false;
-        }
-        for (int i = 0; i < names.length; i++) {
-            if (!names[i].equals(row.get(i).getName())) {
-                return false;
-            }
-        }
-        return true;
+    /** The layout of rows that were written in another shape than the engine needs. They have no values. */
+    static ColumnLayout unreadable(String problem) {
+        return new ColumnLayout(List.of(), problem);
+    }
+
+    /** Why rows of this layout must not be published; null if they are whole. */
+    public @Nullable String problem() {
+        return problem;
     }
 
     /** Returns the index of a column, or -1 if there is none. */

@@ -1,9 +1,11 @@
 package io.tailrace.engine.debezium;
 
 import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.CapturedTable;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -40,8 +42,10 @@ final class DebeziumContext implements AutoCloseable {
     private volatile boolean aborted;
     private final CompletableFuture<Boolean> readingStopped = new CompletableFuture<>();
     private final Supplier<WalPosition> committed;
+    private final List<CapturedTable> tables;
 
-    DebeziumContext(Supplier<WalPosition> committed) {
+    DebeziumContext(Supplier<WalPosition> committed, List<CapturedTable> tables) {
+        this.tables = tables;
         this.committed = committed;
         CONTEXTS.put(id, this);
     }
@@ -67,6 +71,11 @@ final class DebeziumContext implements AutoCloseable {
     /** The last position that Kafka has committed. */
     WalPosition committed() {
         return committed.get();
+    }
+
+    /** The captured tables at the start of the run. */
+    List<CapturedTable> tables() {
+        return tables;
     }
 
     /** Registers the queue that {@link #stopReading} closes. */

@@ -5,6 +5,7 @@ import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.engine.source.SynchronousStandbys;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.SessionSettings;
 import io.tailrace.postgres.Sessions;
@@ -23,6 +24,9 @@ public final class DebeziumSettings {
 
     /** Driver properties for which Debezium has options of its own. */
     private static final Set<String> DEBEZIUM_OPTIONS = Set.of("user", "password", "sslmode", "tcpKeepAlive");
+
+    /** Whether the stream reports flushed LSNs; true if absent. */
+    static final String CONFIRM_OPTION = "tailrace.confirm";
 
     private DebeziumSettings() {}
 
@@ -44,12 +48,18 @@ public final class DebeziumSettings {
         settings.setProperty("name", slot);
         settings.setProperty("topic.prefix", slot);
         settings.setProperty("connector.class", WalConnector.class.getName());
-        configureConnection(settings, source);
+        configureConnection(settings, source, slot);
         configureSlot(settings, slot, publication, source.tables());
         configureProcessing(settings);
         configureOffsets(settings, engine, offsetStore, heartbeatQuery);
         configureQueue(settings, engine);
         return settings;
+    }
+
+    /** Changes the configuration so that the stream reports no flushed LSN; see {@link SynchronousStandbys}. */
+    public static void confirmNothing(Properties settings) {
+        // Debezium's own mode for this warns at each start that nobody advances the slot.
+        settings.setProperty(CONFIRM_OPTION, "false");
     }
 
     /** @throws StartRefused if Debezium does not support the host or database name */
@@ -68,7 +78,7 @@ public final class DebeziumSettings {
         }
     }
 
-    private static void configureConnection(Properties settings, SourceConfig source) {
+    private static void configureConnection(Properties settings, SourceConfig source, String slot) {
         check(source);
         settings.setProperty("database.hostname", source.host());
         settings.setProperty("database.port", Integer.toString(source.port()));
@@ -78,7 +88,8 @@ public final class DebeziumSettings {
         // Doubled semicolons keep Debezium from splitting the text.
         settings.setProperty(
                 "database.initial.statements",
-                SessionSettings.sessionSql(SessionPurpose.ENGINE).replace(";", ";;"));
+                (SynchronousStandbys.nameStatement(slot) + "; " + SessionSettings.sessionSql(SessionPurpose.ENGINE))
+                        .replace(";", ";;"));
         Sessions.of(source, SessionPurpose.ENGINE)
                 .loginProperties()
                 .forEach((name, value) -> settings.setProperty(

@@ -8,8 +8,10 @@ import io.debezium.connector.postgresql.spi.SlotCreationResult;
 import io.debezium.jdbc.JdbcConnection;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.source.StreamStartCheck;
+import io.tailrace.engine.source.SynchronousStandbys;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.SessionSettings;
+import io.tailrace.postgres.Sql;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -22,8 +24,11 @@ import java.util.concurrent.ExecutorService;
  * <p>Debezium's own search for the resume point never runs. That search streams twice and keeps the LSN of every change
  * up to the first commit in memory. Its second stream cannot start while the server decodes a large transaction for the
  * first.
+ *
+ * @param confirms false if the stream must not report a flushed LSN; see {@link SynchronousStandbys}
  */
-record InterceptingConnection(ReplicationConnection delegate, ChangeQueue queue, WalPosition from)
+record InterceptingConnection(
+        ReplicationConnection delegate, ChangeQueue queue, WalRelations relations, WalPosition from, boolean confirms)
         implements ReplicationConnection {
 
     @Override
@@ -37,11 +42,15 @@ record InterceptingConnection(ReplicationConnection delegate, ChangeQueue queue,
             throws SQLException, InterruptedException {
         // The server formats streamed values with this session's settings.
         SessionSettings.apply(((JdbcConnection) delegate).connection(), SessionPurpose.ENGINE);
+        // The server compares the name with synchronous_standby_names.
+        Sql.run(((JdbcConnection) delegate).connection(), SynchronousStandbys.nameStatement(from.slot()));
         // Debezium creates a missing slot in this call and no later, so the slot is verified afterwards.
         delegate.initConnection();
         StreamStartCheck.verify(((JdbcConnection) delegate).connection(), from);
         return new InterceptingStream(
-                delegate.startStreaming(offset, walPosition), new WalInterceptor(queue, from.commitLsn()));
+                delegate.startStreaming(offset, walPosition),
+                new WalInterceptor(queue, relations, from.commitLsn()),
+                confirms);
     }
 
     /** Always fails, because a new slot would start after rows that the engine has not read. */
@@ -71,7 +80,7 @@ record InterceptingConnection(ReplicationConnection delegate, ChangeQueue queue,
         delegate.close();
     }
 
-    private record InterceptingStream(ReplicationStream delegate, WalInterceptor interceptor)
+    private record InterceptingStream(ReplicationStream delegate, WalInterceptor interceptor, boolean confirms)
             implements ReplicationStream {
 
         @Override
@@ -87,7 +96,9 @@ record InterceptingConnection(ReplicationConnection delegate, ChangeQueue queue,
 
         @Override
         public void flushLsn(Lsn lsn) throws SQLException {
-            delegate.flushLsn(lsn);
+            if (confirms) {
+                delegate.flushLsn(lsn);
+            }
         }
 
         @Override

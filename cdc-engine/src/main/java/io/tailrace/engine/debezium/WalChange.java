@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * An inserted row, a logical decoding message or a commit marker, decoded from the WAL.
  *
  * @param columns null unless the change is a row
- * @param values a row's values in column order, or a message's content as the only element
+ * @param values a row's values in the order of its layout, or a message's content as the only element
  * @param prefix null unless the change is a message
  * @param bytes approximate size in memory
  */

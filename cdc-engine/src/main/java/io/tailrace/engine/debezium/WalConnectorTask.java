@@ -1,6 +1,7 @@
 package io.tailrace.engine.debezium;
 
 import io.debezium.config.Configuration;
+import io.debezium.connector.common.CdcSourceTaskContext;
 import io.debezium.connector.postgresql.PostgresConnectorConfig;
 import io.debezium.connector.postgresql.PostgresConnectorTask;
 import io.debezium.connector.postgresql.PostgresOffsetContext;
@@ -44,12 +45,19 @@ public final class WalConnectorTask extends PostgresConnectorTask {
     }
 
     private volatile @Nullable ChangeQueue queue;
+    private @Nullable CdcSourceTaskContext<PostgresConnectorConfig> task;
     private Map<String, ?> partition = Map.of();
     private boolean idle = true;
     private long lastDrainNanos = System.nanoTime();
 
     /** Called by Debezium through reflection. */
     public WalConnectorTask() {}
+
+    @Override
+    public CdcSourceTaskContext<PostgresConnectorConfig> preStart(Configuration config) {
+        task = super.preStart(config);
+        return task;
+    }
 
     /** Makes a failed start end the run. Debezium would retry after ten seconds, without a new check of the slot. */
     @Override
@@ -70,12 +78,15 @@ public final class WalConnectorTask extends PostgresConnectorTask {
                 config.getMaxQueueSizeInBytes(),
                 config.getMaxBatchSize(),
                 config.getPollInterval());
-        ReplicationConnection connection = super.buildReplicationConnection(jdbcConnection, schema, config);
+        DebeziumContext context = DebeziumContext.byId(config.getConfig().getString(DebeziumContext.ID_OPTION));
+        WalRelations relations =
+                new WalRelations(Objects.requireNonNull(task), jdbcConnection.getTypeRegistry(), context.tables());
+        ReplicationConnection connection = super.buildReplicationConnection(jdbcConnection, relations, config);
         partition = Map.of("server", config.getLogicalName());
         queue = changeQueue;
-        DebeziumContext context = DebeziumContext.byId(config.getConfig().getString(DebeziumContext.ID_OPTION));
         context.registerQueue(changeQueue);
-        return new InterceptingConnection(connection, changeQueue, context.committed());
+        boolean confirms = config.getConfig().getBoolean(DebeziumSettings.CONFIRM_OPTION, true);
+        return new InterceptingConnection(connection, changeQueue, relations, context.committed(), confirms);
     }
 
     @Override

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Diverts rows and messages from Debezium's WAL decoder into the {@link ChangeQueue}. This bypasses the schema, struct,
- * metrics and offset that Debezium would build for each row. Transaction boundaries and all other messages still reach
+ * metrics and offset that Debezium would build for each row. Transaction boundaries still reach
  * Debezium. Locations are tracked as in Debezium's offsets.
  *
  * <p>Debezium's dispatcher is not used for this, because it cannot be subclassed without copying the method that
@@ -33,15 +33,15 @@ final class WalInterceptor {
     private static final long COMMIT_MARKER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ChangeQueue queue;
-    private @Nullable ColumnLayout columns;
-    private @Nullable ColumnLayout previousColumns;
+    private final WalRelations relations;
     private long commitLsn;
     private long lastMarkerNanos = System.nanoTime();
     private @Nullable Instant commitTime;
     private long commitMicros;
 
     /** @param commitLsn end of the commit after which the stream starts */
-    WalInterceptor(ChangeQueue queue, long commitLsn) {
+    WalInterceptor(ChangeQueue queue, WalRelations relations, long commitLsn) {
+        this.relations = relations;
         this.queue = queue;
         this.commitLsn = commitLsn;
     }
@@ -60,8 +60,11 @@ final class WalInterceptor {
             }
             case COMMIT -> {
                 debezium.process(message);
+                recordCommitTime(message);
                 onCommit(lsn);
             }
+            // Sent only while a publication is misconfigured.
+            case UPDATE, DELETE, TRUNCATE -> {}
             default -> debezium.process(message);
         }
     }
@@ -72,34 +75,23 @@ final class WalInterceptor {
         long now = System.nanoTime();
         if (now - lastMarkerNanos > COMMIT_MARKER_INTERVAL_NANOS) {
             lastMarkerNanos = now;
-            queue.put(WalChange.commit(new WalLocation(lsn, 0, lsn, 0)));
+            queue.put(WalChange.commit(new WalLocation(lsn, 0, lsn, commitMicros)));
         }
     }
 
     private WalChange toChange(WalLocation location, List<Column> row) {
-        @Nullable Object[] values = new Object[row.size()];
+        WalRelations.Shape shape = relations.current();
+        int[] indexes = shape.indexes();
+        @Nullable Object[] values = new Object[indexes.length];
         for (int i = 0; i < values.length; i++) {
-            values[i] = value(row.get(i));
+            values[i] = value(row.get(indexes[i]));
         }
-        return WalChange.row(location, layoutOf(row), values);
-    }
-
-    /** Caches two layouts, because at most two tables are captured. */
-    private ColumnLayout layoutOf(List<Column> row) {
-        ColumnLayout last = columns;
-        if (last != null && last.matches(row)) {
-            return last;
-        }
-        ColumnLayout next =
-                previousColumns != null && previousColumns.matches(row) ? previousColumns : ColumnLayout.of(row);
-        previousColumns = last;
-        columns = next;
-        return next;
+        return WalChange.row(location, shape.layout(), values);
     }
 
     private static @Nullable Object value(Column column) {
         // Debezium needs the connection only for unknown types, which the captured columns do not have.
-        Object value = column.getValue(null, false);
+        Object value = column.getValue(null, true);
         if (value instanceof OffsetDateTime instant) {
             if (instant.equals(PostgresValueConverter.POSITIVE_INFINITY_OFFSET_DATE_TIME)) {
                 return PostgresValueConverter.POSITIVE_INFINITY_TIMESTAMP_PG_STRING;
@@ -113,12 +105,18 @@ final class WalInterceptor {
 
     @SuppressWarnings("ReferenceEquality") // The rows of a transaction share one instance.
     private WalLocation locationOf(ReplicationMessage message, long lsn) {
+        recordCommitTime(message);
+        return new WalLocation(commitLsn, message.getTransactionId().orElse(0), lsn, commitMicros);
+    }
+
+    /** A message outside a transaction has no time, and keeps that of the previous commit. */
+    @SuppressWarnings("ReferenceEquality")
+    private void recordCommitTime(ReplicationMessage message) {
         Instant time = message.getCommitTime();
         // All changes of a transaction share one instance.
-        if (time != commitTime) {
+        if (time != commitTime && time != null) {
             commitTime = time;
-            commitMicros = time == null ? 0 : ChronoUnit.MICROS.between(Instant.EPOCH, time);
+            commitMicros = ChronoUnit.MICROS.between(Instant.EPOCH, time);
         }
-        return new WalLocation(commitLsn, message.getTransactionId().orElse(0), lsn, commitMicros);
     }
 }

@@ -6,6 +6,7 @@ package io.tailrace.engine.debezium;
  * @param commitLsn end of the previous commit
  * @param txId 32-bit transaction id; 0 outside a transaction
  * @param lsn the change's LSN, comparable only within its transaction
- * @param commitMicros commit time in microseconds since 1970 by the database's clock; 0 if unknown
+ * @param commitMicros commit time in microseconds since 1970 by the database's clock; outside a transaction that of the
+ *     previous commit, and 0 if unknown
  */
 public record WalLocation(long commitLsn, long txId, long lsn, long commitMicros) {}

@@ -6,6 +6,7 @@ import io.debezium.engine.RecordChangeEvent;
 import io.debezium.engine.format.ChangeEventFormat;
 import io.tailrace.contract.Daemons;
 import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.CapturedTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -53,9 +54,10 @@ public final class WalStream {
      * @param committed the last position in Kafka: the stream starts there, and the slot is confirmed up to it
      * @param settings from {@link DebeziumSettings}
      */
-    public WalStream(Supplier<WalPosition> committed, Properties settings, ChangeSink sink) {
+    public WalStream(
+            Supplier<WalPosition> committed, List<CapturedTable> tables, Properties settings, ChangeSink sink) {
         this.sink = Objects.requireNonNull(sink);
-        this.run = new DebeziumContext(committed);
+        this.run = new DebeziumContext(committed, tables);
         settings.putAll(run.options());
         this.debezium = DebeziumEngine.create(ChangeEventFormat.of(Connect.class))
                 .using(settings)

@@ -90,8 +90,36 @@ public record WalPosition(
      * @param openSinceMs no unread transaction wrote before this time
      * @param beforeFailover the last row published on an earlier timeline. If its transaction was prepared and the
      *     failover lost the commit, it can commit again after other transactions.
+     * @param lastCommitMicros the exact commit time of the transaction {@code txId} or, without one, of the commit at
+     *     {@code commitLsn}. It tells this WAL from that of a restored copy.
+     * @param serverStartMicros when the server was started that is known to have this WAL
+     * @param unreadableUpTo rows up to this LSN that cannot be read whole are skipped; {@value #UNKNOWN_LSN} for none.
+     *     The engine sets it to such a row, together with a refusal. Accepting that gap raises it.
      */
-    public record ReadHistory(long readUpToMs, long openSinceMs, RowLocation beforeFailover) {}
+    public record ReadHistory(
+            long readUpToMs,
+            long openSinceMs,
+            RowLocation beforeFailover,
+            long lastCommitMicros,
+            long serverStartMicros,
+            long unreadableUpTo) {
+
+        ReadHistory withTimes(long readMs, long openMs) {
+            return new ReadHistory(readMs, openMs, beforeFailover, lastCommitMicros, serverStartMicros, unreadableUpTo);
+        }
+
+        ReadHistory withMarks(long commitMicros, long startMicros, long unreadableLsn) {
+            return new ReadHistory(readUpToMs, openSinceMs, beforeFailover, commitMicros, startMicros, unreadableLsn);
+        }
+
+        /** The commit time belongs to the previous position, and an accepted gap ends once it is passed. */
+        ReadHistory movedTo(long commitLsn) {
+            long unreadable = Lsn.compare(commitLsn, unreadableUpTo) < 0 ? unreadableUpTo : UNKNOWN_LSN;
+            return lastCommitMicros == 0 && unreadable == unreadableUpTo
+                    ? this
+                    : withMarks(0, serverStartMicros, unreadable);
+        }
+    }
 
     /** Creates a position without history or resource ids. */
     public WalPosition(
@@ -106,7 +134,7 @@ public record WalPosition(
                 lsn,
                 index,
                 UNKNOWN_LSN,
-                new ReadHistory(0, 0, RowLocation.NONE),
+                new ReadHistory(0, 0, RowLocation.NONE, 0, 0, UNKNOWN_LSN),
                 ResourceIds.UNKNOWN);
     }
 
@@ -136,14 +164,32 @@ public record WalPosition(
 
     private WalPosition at(long commit, long atTxId, long atLsn, int atIndex, long rows) {
         return new WalPosition(
-                systemId, timeline, slot, epoch, commit, atTxId, atLsn, atIndex, rows, history, resourceIds);
+                systemId,
+                timeline,
+                slot,
+                epoch,
+                commit,
+                atTxId,
+                atLsn,
+                atIndex,
+                rows,
+                history.movedTo(commit),
+                resourceIds);
     }
 
     /** Returns a copy on the given timeline, as after the promotion of a standby. */
     public WalPosition onTimeline(int newTimeline) {
-        ReadHistory next = newTimeline != timeline && isInRowTransaction()
-                ? new ReadHistory(history.readUpToMs, history.openSinceMs, row())
-                : history;
+        if (newTimeline == timeline) {
+            return this;
+        }
+        // The commit time is dropped, because a promoted standby may lack the commit of a heartbeat.
+        ReadHistory next = new ReadHistory(
+                history.readUpToMs,
+                history.openSinceMs,
+                isInRowTransaction() ? row() : history.beforeFailover,
+                0,
+                history.serverStartMicros,
+                history.unreadableUpTo);
         return new WalPosition(
                 systemId, newTimeline, slot, epoch, commitLsn, txId, lsn, index, rowsLsn, next, resourceIds);
     }
@@ -164,12 +210,24 @@ public record WalPosition(
 
     /** Returns a copy with the commit time of the last transaction that was read. */
     public WalPosition withReadUpTo(long commitMs) {
-        return withHistory(new ReadHistory(commitMs, history.openSinceMs, history.beforeFailover));
+        return withHistory(history.withTimes(commitMs, history.openSinceMs));
     }
 
     /** Returns a copy which records that every transaction that wrote before this time has been read. */
     public WalPosition withOpenSince(long timeMs) {
-        return withHistory(new ReadHistory(history.readUpToMs, timeMs, history.beforeFailover));
+        return withHistory(history.withTimes(history.readUpToMs, timeMs));
+    }
+
+    public WalPosition withLastCommit(long micros) {
+        return withHistory(history.withMarks(micros, history.serverStartMicros, history.unreadableUpTo));
+    }
+
+    public WalPosition withServerStart(long micros) {
+        return withHistory(history.withMarks(history.lastCommitMicros, micros, history.unreadableUpTo));
+    }
+
+    public WalPosition withUnreadableUpTo(long rowLsn) {
+        return withHistory(history.withMarks(history.lastCommitMicros, history.serverStartMicros, rowLsn));
     }
 
     /** Fills in unknown times. A first position and one of release 0.1.0 have none. */
@@ -219,6 +277,15 @@ public record WalPosition(
         if (history.openSinceMs != 0) {
             json.put("openSinceMs", history.openSinceMs);
         }
+        if (history.lastCommitMicros != 0) {
+            json.put("lastCommitMicros", history.lastCommitMicros);
+        }
+        if (history.serverStartMicros != 0) {
+            json.put("serverStartMicros", history.serverStartMicros);
+        }
+        if (history.unreadableUpTo != UNKNOWN_LSN) {
+            json.put("unreadableUpTo", Lsn.format(history.unreadableUpTo));
+        }
         RowLocation row = history.beforeFailover;
         if (!row.equals(RowLocation.NONE)) {
             json.putObject("beforeFailover")
@@ -250,7 +317,10 @@ public record WalPosition(
                     new ReadHistory(
                             json.path("readUpToMs").asLong(),
                             json.path("openSinceMs").asLong(),
-                            row(json.path("beforeFailover"))),
+                            row(json.path("beforeFailover")),
+                            json.path("lastCommitMicros").asLong(),
+                            json.path("serverStartMicros").asLong(),
+                            Lsn.parse(json.path("unreadableUpTo").asText("0/0"))),
                     new ResourceIds(
                             json.path("publicationId").asText(""),
                             json.path("rawEventsId").asText(""),

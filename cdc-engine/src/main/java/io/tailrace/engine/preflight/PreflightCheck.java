@@ -75,14 +75,24 @@ public record PreflightCheck(
                     "wal_sender_timeout is 0: a disconnected client would hold the slot forever. Restore the default: ALTER "
                             + "SYSTEM SET wal_sender_timeout = '60s'; SELECT pg_reload_conf()"));
         }
+        TableRules tableRules = new TableRules(tables, facts.tables());
+        Optional<Problem> renamed = tableRules.renamed(facts.publication());
+        if (renamed.isPresent()) {
+            problems.add(renamed.get());
+            return List.copyOf(problems); // Owner and publication only seem to be wrong.
+        }
         checkOwner(facts.owner(), problems);
         if (facts.owner().filter(owner -> !isThisEngine(owner)).isPresent()) {
             return List.copyOf(problems); // Publication and slot also belong to the other owner.
         }
-        // Before the migration, a missing publication is not a separate problem.
-        if (facts.owner().isPresent() || facts.publication().isPresent()) {
+        List<Problem> wrongColumns = tableRules.wrongColumns();
+        problems.addAll(wrongColumns);
+        // Before the migration, a missing publication is not a separate problem. Its repair needs the columns.
+        if (wrongColumns.isEmpty()
+                && (facts.owner().isPresent() || facts.publication().isPresent())) {
             problems.addAll(publicationRules().problems(facts));
         }
+        problems.addAll(tableRules.unloggedPartitions());
         facts.slot().filter(actual -> !isUsable(actual)).ifPresent(actual -> problems.add(incompatibleSlot(actual)));
         return List.copyOf(problems);
     }
@@ -113,7 +123,9 @@ public record PreflightCheck(
         }
         Optional<WalPosition> next = Optional.empty();
         if (problems.isEmpty()) {
-            next = Optional.of(from.onTimeline(facts.timeline()).withResourceIds(current));
+            next = Optional.of(from.onTimeline(facts.timeline())
+                    .withResourceIds(current)
+                    .withServerStart(facts.server().startMicros()));
             pastPublicationGap(facts, from.resourceIds()).ifPresent(problems::add);
         }
         return new PreflightResult(facts, last, current, problems(facts), problems, next);
@@ -124,9 +136,22 @@ public record PreflightCheck(
         return publication.map(publicationRules()::version).orElse("");
     }
 
+    /**
+     * Whether a running engine has to be checked again, because the server may be skipping rows. A table that only has
+     * another name is still streamed.
+     *
+     * @param version the {@link #publicationVersion} at the engine's start
+     */
+    public boolean maySkipRows(String version, Optional<Publication> publication, List<CapturedTable> captured) {
+        TableRules rules = new TableRules(tables, captured);
+        return !rules.unloggedPartitions().isEmpty()
+                || (!publicationVersion(publication).equals(version)
+                        && rules.renamed(publication).isEmpty());
+    }
+
     private Optional<Problem> pastPublicationGap(SourceState facts, ResourceIds stored) {
         // A gap that is still open has a more exact message.
-        if (publicationRules().problems(facts).stream().anyMatch(problem -> problem.gap() == GapKind.PUBLICATION)) {
+        if (checkPrerequisites(facts).stream().anyMatch(problem -> problem.gap() == GapKind.PUBLICATION)) {
             return Optional.empty();
         }
         return stored.refusal().isEmpty()

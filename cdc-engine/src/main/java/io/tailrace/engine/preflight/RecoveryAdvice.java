@@ -6,7 +6,7 @@ import io.tailrace.engine.position.Lsn;
  * Builds the advice for an engine that refuses to start because of a gap in the WAL: the gap's LSN range, the possible
  * losses and the recovery commands.
  */
-final class RecoveryAdvice {
+public final class RecoveryAdvice {
 
     private static final String CHOICES = "\n  Choose one, with --source if there are several:"
             + "\n    tailrace engine recover --from-table --dry-run   counts the rows missing from the raw topics; changes nothing"
@@ -33,6 +33,16 @@ final class RecoveryAdvice {
     /** Advice for a gap that can be closed only after the publication is repaired. */
     static String forGapAfterRepair(long from, long to) {
         return AFTER_REPAIR + describeGap(Lsn.format(from), to);
+    }
+
+    /** The refusal of an engine that has met a row which it cannot read whole. */
+    public static String forUnreadableRow(String problem, long lsn) {
+        return "Capture has stopped at %s, because %s. The table or the publication was altered when the row was written,"
+                        .formatted(Lsn.format(lsn), problem)
+                + " and the WAL keeps that shape. Undo the change if it is still in force. This row and later ones are in"
+                + " the tables, and not yet in the raw topics."
+                + CHOICES
+                + "\n  Accepting this gap keeps the slot, and skips only the rows that cannot be read.";
     }
 
     static String alternative(String action) {

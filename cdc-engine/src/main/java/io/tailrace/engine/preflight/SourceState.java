@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param owner the row of the {@code source} table, if it exists
  * @param rowsExist whether the outbox or command table has rows; empty if this role may not read them
  * @param transaction status of the last position's transaction
+ * @param tables the outbox and the command table
  */
 public record SourceState(
         String systemId,
@@ -29,7 +30,17 @@ public record SourceState(
         Optional<Publication> publication,
         Optional<Owner> owner,
         Optional<Boolean> rowsExist,
-        TransactionStatus transaction) {
+        TransactionStatus transaction,
+        List<CapturedTable> tables,
+        ServerRun server) {
+
+    /**
+     * The server since its last start.
+     *
+     * @param startMicros when it was started, in microseconds since 1970
+     * @param lacksLastCommit whether its WAL is known to lack the last transaction that the engine has read
+     */
+    public record ServerRun(long startMicros, boolean lacksLastCommit) {}
 
     /** A transaction's status according to {@code pg_xact_status}. */
     public enum TransactionStatus {
@@ -77,6 +88,14 @@ public record SourceState(
             String refusal) {}
 
     public SourceState withSlot(Optional<Slot> otherSlot) {
+        return with(otherSlot, server);
+    }
+
+    public SourceState withoutLastCommit() {
+        return with(slot, new ServerRun(server.startMicros(), true));
+    }
+
+    private SourceState with(Optional<Slot> otherSlot, ServerRun otherServer) {
         return new SourceState(
                 systemId,
                 timeline,
@@ -89,6 +108,8 @@ public record SourceState(
                 publication,
                 owner,
                 rowsExist,
-                transaction);
+                transaction,
+                tables,
+                otherServer);
     }
 }

@@ -9,6 +9,8 @@ import io.tailrace.engine.preflight.PreflightCheck.Problem;
 import io.tailrace.engine.preflight.SourceState.Owner;
 import io.tailrace.engine.preflight.SourceState.Slot;
 import io.tailrace.engine.preflight.SourceState.TransactionStatus;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -51,7 +53,7 @@ record WalContinuityCheck(String slotName) {
                             + RecoveryAdvice.forGap(positionLsn, confirmed)));
         }
         if (problems.isEmpty() && !facts.inRecovery() && Lsn.compare(positionLsn, facts.flushLsn()) > 0) {
-            // Stored as a gap, because the restore becomes undetectable once the WAL grows past the position.
+            // Stored as a gap, because the WAL soon grows past the position, and not every position has a commit time.
             problems.add(gap(
                     "The last position in Kafka is %s, but the WAL of the database ends at %s: it was restored from a backup."
                                     .formatted(Lsn.format(positionLsn), Lsn.format(facts.flushLsn()))
@@ -68,6 +70,18 @@ record WalContinuityCheck(String slotName) {
                                     .formatted(position.txId())
                             + " The header tailrace-xid identifies these rows."
                             + RecoveryAdvice.forGap(positionLsn, facts.flushLsn())));
+        }
+        if (problems.isEmpty() && facts.server().lacksLastCommit()) {
+            long confirmed = slot.orElseThrow().confirmedLsn();
+            problems.add(gap(
+                    "The WAL of this database lacks the last transaction that the engine has read, which committed at %s:"
+                                    .formatted(Instant.EPOCH.plus(
+                                            position.history().lastCommitMicros(), ChronoUnit.MICROS))
+                            + " it was restored from a snapshot or a copy of its files. New rows before %s would be skipped as"
+                                    .formatted(Lsn.format(positionLsn))
+                            + " already published, and the raw topics may contain rows that the database has lost."
+                            + RecoveryAdvice.forGap(confirmed, facts.flushLsn())
+                            + RecoveryAdvice.alternative("connect to the server you meant")));
         }
         return problems;
     }

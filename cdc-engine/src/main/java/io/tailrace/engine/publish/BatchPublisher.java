@@ -9,12 +9,17 @@ import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.mapping.MappedChange;
 import io.tailrace.engine.mapping.MappedChange.ChangeType;
 import io.tailrace.engine.mapping.RecordSizeLimit;
+import io.tailrace.engine.position.Lsn;
 import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.RecoveryAdvice;
 import io.tailrace.engine.publish.BatchListener.PublishStep;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -55,6 +60,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
 
     // Held during a batch, so that a stop can wait for the batch instead of aborting its transaction.
     private final ReentrantLock batchLock = new ReentrantLock();
+    private final Set<String> skippedShapes = new HashSet<>();
     private PendingBatch pending;
     private volatile boolean stopped;
     private volatile WalPosition committed;
@@ -149,8 +155,15 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         return commandSorter.isBackdated() || progress.databaseNowMicros() - last.commitMicros() > BACKLOG_AGE_MICROS;
     }
 
+    @SuppressWarnings("ReferenceEquality") // A position that has not moved is the same instance.
     private void add(List<WalChange> changes) {
         for (WalChange change : changes) {
+            String problem = change.columns() == null ? null : change.columns().problem();
+            if (problem != null) {
+                stopOrSkip(change.location(), problem);
+                continue;
+            }
+            WalPosition before = cursor.position();
             MappedChange mapped = mapper.map(change);
             WalLocation location = mapped.location();
             if (mapped.type() == ChangeType.COMMIT || location.txId() == WalPosition.NO_TRANSACTION) {
@@ -161,10 +174,42 @@ public final class BatchPublisher implements WalStream.ChangeSink {
             } else {
                 pending.skipped++;
             }
+            if (cursor.position() != before) {
+                pending.lastCommitMicros = location.commitMicros();
+            }
             if (mapped.type() == ChangeType.HEARTBEAT) {
                 pending.heartbeatMicros = location.commitMicros();
                 mapped.oldestOpenXid().ifPresent(xid -> cursor.recordOldestOpenXid(location, xid));
             }
+        }
+    }
+
+    /**
+     * Handles a row that cannot be read whole. The rows before it are committed with a refusal, which stops every later
+     * run. The row is skipped only once an operator has accepted that refusal.
+     */
+    private void stopOrSkip(WalLocation row, String problem) {
+        WalPosition before = cursor.position();
+        if (!cursor.advanceToRow(row.commitLsn(), row.txId(), row.lsn())) {
+            pending.skipped++;
+            return;
+        }
+        if (Lsn.compare(row.lsn(), before.history().unreadableUpTo()) > 0) {
+            cursor.stopAt(before.withUnreadableUpTo(row.lsn())
+                    .withResourceIds(
+                            before.resourceIds().withRefusal(RecoveryAdvice.forUnreadableRow(problem, row.lsn()))));
+            commit();
+            throw new IllegalStateException(problem);
+        }
+        pending.take(new MappedChange(row, ChangeType.OTHER, Optional.empty()));
+        pending.lastCommitMicros = row.commitMicros();
+        if (skippedShapes.add(problem)) {
+            LOG.warn(
+                    "Rows of an accepted gap are skipped, because {}. To publish them from the table, run: tailrace engine"
+                            + " recover --from-table. slot={} lsn={}",
+                    problem,
+                    before.slot(),
+                    Lsn.format(row.lsn()));
         }
     }
 
@@ -199,6 +244,9 @@ public final class BatchPublisher implements WalStream.ChangeSink {
             cursor.recordCommitTime(
                     finished.commits.get(finished.commits.size() - 1).commitMicros() / 1_000);
         }
+        if (finished.lastCommitMicros != 0) {
+            cursor.recordLastCommit(finished.lastCommitMicros);
+        }
         WalPosition position = cursor.position();
         if (finished.rows > 0 || !position.equals(committed)) {
             commitWithPosition(finished.rows, position);
@@ -229,6 +277,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         int rows;
         int skipped;
         long heartbeatMicros;
+        long lastCommitMicros;
         long startNanos;
 
         PendingBatch(boolean resuming) {

@@ -105,6 +105,16 @@ public final class ResumeCursor {
         }
     }
 
+    /** Records the exact commit time of the change that moved the position last. */
+    void recordLastCommit(long micros) {
+        position = position.withLastCommit(micros);
+    }
+
+    /** Goes back to the position before a row that must not be published. The cursor cannot advance afterwards. */
+    void stopAt(WalPosition before) {
+        position = before;
+    }
+
     /** Records the commit time of the last transaction. */
     void recordCommitTime(long commitMs) {
         position = position.withReadUpTo(commitMs);

@@ -154,7 +154,8 @@ public final class GapRecovery {
             EngineTopics.TopicIds ids, Function<EngineTopics.TopicIds, Optional<WalPosition>> position)
             throws SQLException {
         Optional<WalPosition> last = position.apply(ids);
-        return preflight.assess(source.readState(last), last, ids.rawEvents(), ids.rawCommands());
+        return preflight.assess(
+                source.readVerifiedState(last, Duration.ZERO), last, ids.rawEvents(), ids.rawCommands());
     }
 
     private RecoveryReport dryRun(PreflightResult assessment) throws SQLException {
@@ -203,8 +204,12 @@ public final class GapRecovery {
         }
         RawTopicScanner scanner = new RawTopicScanner(config, null, progress);
         if (assessment.isResumable()) {
-            return buildResult(assessment, scanner, assessment.facts().flushLsn(), null)
-                    .withSlotKept(assessment.resumePosition().orElseThrow());
+            long end = assessment.facts().flushLsn();
+            WalPosition resume = assessment.resumePosition().orElseThrow();
+            // Only if the engine has named such a row. Whoever accepts another refusal does not know of them.
+            boolean skipsRows = resume.history().unreadableUpTo() != WalPosition.UNKNOWN_LSN;
+            return buildResult(assessment, scanner, end, null)
+                    .withSlotKept(skipsRows ? resume.withUnreadableUpTo(end) : resume);
         }
         OptionalLong unread = countUnreadMessages(assessment);
         if (unread.orElse(0) > 0) {

@@ -132,7 +132,11 @@ record RecoveryResult(
                     "the slot is kept for its WAL-only events of emit(): the engine resumes after the last row in the raw topics. Rows after %s are published twice only if their records were deleted"
                             .formatted(Lsn.format(gapTo)));
         }
-        if (keepsPosition()) {
+        if (keepsPosition() && position().history().unreadableUpTo() != WalPosition.UNKNOWN_LSN) {
+            notes.add(
+                    "the slot is kept: rows up to %s that cannot be read whole are left out. Once the engine has caught up, --from-table can publish them"
+                            .formatted(Lsn.format(gapTo)));
+        } else if (keepsPosition()) {
             notes.add("the slot is kept: only rows that the publication skipped are left out");
         } else if (request.mode() == RecoveryRequest.RecoveryMode.ACCEPT_GAP) {
             notes.add(

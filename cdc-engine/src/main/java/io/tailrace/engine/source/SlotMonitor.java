@@ -1,6 +1,7 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.Daemons;
+import io.tailrace.engine.preflight.CapturedTable;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Publication;
@@ -10,16 +11,18 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the replication slot's statistics and the publication's version. It has its own thread and connection, because
+ * Polls the replication slot's statistics and what capture depends on. It has its own thread and connection, because
  * WAL accumulates exactly when the engine cannot stream. After a failed poll the statistics are unknown, and the next
  * poll reconnects. Read-only and thread-safe.
  */
@@ -54,13 +57,16 @@ public final class SlotMonitor implements AutoCloseable {
     private final MovedTableWatch movedTables;
 
     private volatile Optional<SlotStats> stats = Optional.empty();
-    private volatile Consumer<String> publicationListener = version -> {};
+    private volatile BiConsumer<Optional<Publication>, List<CapturedTable>> publicationListener =
+            (publication, tables) -> {};
+    private volatile Consumer<Boolean> standbyListener = included -> {};
 
     // Used only by the polling thread, and by close().
     private volatile @Nullable Connection connection;
     private String lastWalStatus = "reserved";
 
     private boolean failoverMissing;
+    private boolean amongStandbys;
 
     public SlotMonitor(SourceConnections connections, PreflightCheck preflight, Clock clock) {
         this.connections = connections;
@@ -81,10 +87,19 @@ public final class SlotMonitor implements AutoCloseable {
         return scheduler.isShutdown() ? Optional.empty() : stats;
     }
 
-    /** Sets the action to run when the publication's version differs from the given one. Replaces the previous action. */
+    /** Sets the action to run when {@link PreflightCheck#maySkipRows} holds. Replaces the previous action. */
     public void onPublicationChange(String version, Runnable action) {
-        publicationListener = current -> {
-            if (!current.equals(version)) {
+        publicationListener = (publication, tables) -> {
+            if (preflight.maySkipRows(version, publication, tables)) {
+                action.run();
+            }
+        };
+    }
+
+    /** Sets the action to run when {@link SynchronousStandbys#includeEngine()} differs from the given result. */
+    public void onStandbysChange(boolean included, Runnable action) {
+        standbyListener = current -> {
+            if (current != included) {
                 action.run();
             }
         };
@@ -126,10 +141,30 @@ public final class SlotMonitor implements AutoCloseable {
             connection = session;
         }
         publicationListener.accept(
-                preflight.publicationVersion(Publication.read(session, preflight.publicationName())));
+                Publication.read(session, preflight.publicationName()),
+                CapturedTableReader.read(session, preflight.tables()));
+        checkStandbys(SynchronousStandbys.includeEngine(session, slot));
         movedTables.poll(session);
         Instant queryStart = clock.instant();
         return Sql.first(session, QUERY, row -> read(row, queryStart), slot);
+    }
+
+    private void checkStandbys(boolean included) {
+        standbyListener.accept(included);
+        if (included && !amongStandbys) {
+            LOG.warn(
+                    "synchronous_standby_names matches the engine, by * or by name. So that the server does not count it as a"
+                            + " standby, the engine confirms nothing while it streams, and pauses regularly to advance the slot."
+                            + " If the setting has just changed, the last commits may not have waited for a standby. List the"
+                            + " standbys by name: ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (standby_1, standby_2)';"
+                            + " SELECT pg_reload_conf(). slot={}",
+                    slot);
+        } else if (!included && amongStandbys) {
+            LOG.info(
+                    "synchronous_standby_names no longer matches the engine, which confirms as it streams: slot={}",
+                    slot);
+        }
+        amongStandbys = included;
     }
 
     private SlotStats read(ResultSet row, Instant queryStart) throws SQLException {

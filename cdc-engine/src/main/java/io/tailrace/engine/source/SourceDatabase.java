@@ -52,7 +52,8 @@ public final class SourceDatabase {
             SELECT pg_is_in_recovery() AS in_recovery,
                    CASE WHEN pg_is_in_recovery() THEN '0/0' ELSE pg_current_wal_flush_lsn() END::text AS flush_lsn,
                    current_setting('wal_level') AS wal_level,
-                   (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_sender_timeout') AS timeout_ms
+                   (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_sender_timeout') AS timeout_ms,
+                   (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint AS start_micros
             """;
 
     private final SourceConnections connections;
@@ -101,8 +102,20 @@ public final class SourceDatabase {
                             owner,
                             owner.isPresent() ? rowsExist(connection) : Optional.empty(),
                             readTransactionStatus(
-                                    connection, last.map(WalPosition::txId).orElse(WalPosition.NO_TRANSACTION))));
+                                    connection, last.map(WalPosition::txId).orElse(WalPosition.NO_TRANSACTION)),
+                            CapturedTableReader.read(connection, preflight.tables()),
+                            new SourceState.ServerRun(server.getLong("start_micros"), false)));
         }
+    }
+
+    /** Like {@link #readState(Optional)}, and also runs the {@link CommitProbe}, which may need the slot to be idle. */
+    public SourceState readVerifiedState(Optional<WalPosition> last, Duration timeout) throws SQLException {
+        SourceState facts = readState(last);
+        return last.isEmpty() ? facts : new CommitProbe(connections, preflight).verify(facts, last.get(), timeout);
+    }
+
+    public SynchronousStandbys synchronousStandbys() {
+        return new SynchronousStandbys(connections, preflight.slotName());
     }
 
     /**

@@ -25,6 +25,12 @@ public final class StreamStartCheck {
             throw new IllegalStateException(
                     "since the preflight check, the database has become another cluster or is on another timeline");
         }
+        // A server that was started meanwhile may run on a copy of the data directory.
+        long started = from.history().serverStartMicros();
+        String sameRun = "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint = " + started;
+        if (started != 0 && !Sql.isTrue(replication, sameRun)) {
+            throw new IllegalStateException("the database was restarted after the preflight check");
+        }
         // A walsender accepts SQL but no parameters. Slot names need no escaping.
         String query = "SELECT confirmed_flush_lsn::text FROM pg_replication_slots"
                 + " WHERE slot_name = '%s' AND confirmed_flush_lsn IS NOT NULL".formatted(from.slot());

@@ -3,6 +3,7 @@ package io.tailrace.engine.position;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -40,6 +41,24 @@ class WalPositionTest {
         WalPosition withRefusal = position.withResourceIds(new WalPosition.ResourceIds("1", "e", "c", topicId, slot))
                 .atCommit(lsn);
         assertThat(WalPosition.parse(withRefusal.toJson())).isEqualTo(withRefusal);
+        WalPosition withMarks =
+                position.withLastCommit(lsn).withServerStart(txId).withUnreadableUpTo(commitLsn);
+        assertThat(WalPosition.parse(withMarks.toJson())).isEqualTo(withMarks);
+    }
+
+    /** A commit time that belongs to another transaction would be taken for a restore. */
+    @Test
+    void commitTimeIsDroppedWhenThePositionMovesOrChangesItsTimeline() {
+        WalPosition position = WalPosition.initial("1", 1, "slot", 8).withLastCommit(5);
+
+        assertThat(position.onTimeline(1).withReadUpTo(1).history().lastCommitMicros())
+                .isEqualTo(5);
+        assertThat(List.of(
+                        position.atCommit(16),
+                        position.atRow(8, 1, 9, 0),
+                        position.atHeartbeat(8, 1, 9, 0),
+                        position.onTimeline(2)))
+                .allMatch(moved -> moved.history().lastCommitMicros() == 0);
     }
 
     @Test

@@ -331,7 +331,9 @@ class PreflightCheckTest {
                     publication,
                     owner,
                     Optional.of(rowsExist),
-                    SourceState.TransactionStatus.COMMITTED);
+                    SourceState.TransactionStatus.COMMITTED,
+                    List.of(),
+                    new SourceState.ServerRun(0, false));
         }
     }
 }

@@ -48,7 +48,9 @@ public final class SimulatedPreflight {
                 Optional.of(
                         new Owner(owner.namespace(), owner.slot(), owner.publication(), Optional.empty(), true, "")),
                 Optional.empty(),
-                SourceState.TransactionStatus.COMMITTED);
+                SourceState.TransactionStatus.COMMITTED,
+                List.of(),
+                new SourceState.ServerRun(0, false));
         connection.commit();
         PreflightResult assessment = preflight.assess(facts, Optional.of(position), "events", "commands");
         if (assessment.problems().isEmpty()) {
