@@ -2,6 +2,7 @@ package io.tailrace.system;
 
 import static io.tailrace.system.DebeziumWorker.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -9,9 +10,12 @@ import io.tailrace.engine.CdcEngine;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +89,37 @@ class MovedTableTest {
             stack.reader().awaitCount(1, TIMEOUT, pipeline.topics().rawEvents());
             assertThat(pipeline.run("db check")).contains("pg_drop_replication_slot", "DROP PUBLICATION events");
             assertThat(pipeline.run(debezium.moveIn("events"))).contains("DROP PUBLICATION events");
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void rowThatConnectorWouldDeliverArrivesOrMoveIsRefused(Stack stack) throws Exception {
+        DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
+        Files.writeString(
+                directory.resolve("events.properties"),
+                "producer.override.max.request.size=5242880\nerrors.tolerance=all",
+                StandardOpenOption.APPEND);
+        String topic = stack.createTopic("orders", 1, Map.of("max.message.bytes", "5242880"));
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
+            String dryRun = debezium.moveIn("events") + " --dry-run";
+            assertThatThrownBy(() -> pipeline.run(dryRun))
+                    .hasMessageContainingAll("producer.override.max.request.size", "Set it to 6MiB");
+            assertThat(pipeline.run(dryRun + " --set producer.override.max.request.size="))
+                    .contains("note: errors.tolerance");
+            // Debezium's default, when the file names no plugin.
+            assertThatThrownBy(() -> pipeline.run(dryRun + " --set plugin.name= --set slot.name=other"))
+                    .hasMessageContainingAll("decoderbufs", "plugin.name=pgoutput");
+            pipeline.configure(settings -> settings.with("topics.max-message-bytes", "6MiB"));
+            stack.execute("UPDATE tailrace.source SET max_record_bytes = 1048576");
+            assertThatThrownBy(() -> pipeline.run(dryRun)).hasMessageContaining("restart engines");
+
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            debezium.moveByAdvancingSlot(pipeline);
+            stack.execute("INSERT INTO events VALUES (1, 'orders', 'k', repeat('x', 5000000))");
+
+            assertThat(stack.reader().awaitCount(1, TIMEOUT, topic).get(0).value().length)
+                    .isGreaterThan(5_000_000);
         }
     }
 

@@ -44,6 +44,7 @@ public final class ChangeOver {
     private final MovedTrigger trigger;
     private final Optional<MovedTableStatus> before;
     private final boolean isMoved;
+    private final List<String> notes = new ArrayList<>();
 
     /**
      * Checks the database without changing it.
@@ -60,7 +61,11 @@ public final class ChangeOver {
         this.connector = connector;
         Sql.run(connection, "SET search_path = pg_catalog, pg_temp");
         this.trigger = new MovedTrigger(connection, tables);
-        List<String> moved = MovedTableCheck.statuses(connection, tables).stream()
+        List<MovedTableStatus> statuses = MovedTableCheck.statuses(connection, tables);
+        if (statuses.stream().noneMatch(status -> status.slot().equals(connector.slot()))) {
+            checkPlugin();
+        }
+        List<String> moved = statuses.stream()
                 .flatMap(status -> Stream.concat(Stream.of(status.table()), status.carrier().stream()))
                 .toList();
         this.table = OutboxTable.find(connection, connector, moved);
@@ -76,6 +81,12 @@ public final class ChangeOver {
             checkPublication();
             checkSlots(config.slot(), unrelatedSlots);
         }
+        checkDelivery(config);
+    }
+
+    /** The differences between the connector and Tailrace that do not prevent the move. */
+    public List<String> notes() {
+        return List.copyOf(notes);
     }
 
     public String describe() {
@@ -173,6 +184,45 @@ public final class ChangeOver {
                 outbox,
                 table.qualified(),
                 connector.publication());
+    }
+
+    /** Only pgoutput reads a publication, and so can be turned off by the transaction that adds the trigger. */
+    private void checkPlugin() throws SQLException {
+        String plugin = Sql.first(
+                        connection,
+                        "SELECT plugin FROM pg_replication_slots WHERE slot_name = ? AND plugin IS NOT NULL",
+                        row -> row.getString(1),
+                        connector.slot())
+                .orElseGet(connector::plugin);
+        if (!plugin.equals("pgoutput")) {
+            throw new StartRefused(
+                    "the connector decodes with %s, which has no publication that the move could turn off: first change it to plugin.name=pgoutput, as docs/run/debezium.md describes"
+                            .formatted(plugin));
+        }
+    }
+
+    /** A table that is moved already is better off with its trigger, so its problems become notes. */
+    private void checkDelivery(TailraceConfig config) throws SQLException {
+        DeliveryOptions delivery = connector.delivery(config);
+        List<String> problems = new ArrayList<>(delivery.problems());
+        // Engines store their limit, less up to 1% for compression.
+        if (problems.isEmpty()
+                && delivery.maxRecordBytes() > DeliveryOptions.DEFAULT_REQUEST_BYTES
+                && Sql.isTrue(
+                        connection,
+                        "SELECT (to_jsonb(s) ->> 'max_record_bytes')::int < 0.99 * ? FROM %s s"
+                                .formatted(tables.qualified(TableNames.SOURCE)),
+                        delivery.maxRecordBytes())) {
+            problems.add(
+                    "the connector delivers records of %d bytes, but the engine last started with a lower topics.max-message-bytes: restart engines and routers with the new value"
+                            .formatted(delivery.maxRecordBytes()));
+        }
+        if (!isMoved && !problems.isEmpty()) {
+            throw new StartRefused(problems);
+        }
+        notes.addAll(connector.notes());
+        notes.addAll(problems);
+        notes.addAll(delivery.notes());
     }
 
     /** A second connector's options would replace the first one's, while its publication would stay on. */

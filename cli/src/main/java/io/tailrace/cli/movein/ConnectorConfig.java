@@ -1,284 +1,255 @@
 package io.tailrace.cli.movein;
 
-import com.fasterxml.jackson.core.JacksonException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.debezium.DebeziumOptionNames;
 import io.tailrace.engine.debezium.EventRouterConverter;
 import io.tailrace.engine.debezium.MovedTable;
-import io.tailrace.runtime.config.TextFile;
 import java.io.IOException;
-import java.io.StringReader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The configuration of a Debezium connector with EventRouter. Any option that is not known to be reproducible is refused. */
+/**
+ * The configuration of a Debezium connector with EventRouter. An option that Debezium reads is refused unless it is
+ * known to be reproducible. One that Debezium ignores is named in a note.
+ */
 public final class ConnectorConfig {
-
-    private static final String EVENT_ROUTER = "io.debezium.transforms.outbox.EventRouter";
 
     /** Options that are evaluated elsewhere, or that do not affect the record of an inserted row. */
     private static final Pattern ACCEPTED = Pattern.compile("""
-            name | connector\\.class | tasks\\.max.* | transforms | predicates.* | plugin\\.name | .*\\.plugin\\.version
+            name | connector\\.class | tasks\\.max.* | transforms(\\..*)? | predicates.* | plugin\\.name | .*\\.plugin\\.version
             | (database|driver|slot|publication|snapshot|incremental|heartbeat|signal|notification|errors|offsets?|lsn|max|poll
               |status|retriable|transaction|exactly|config|custom|xmin|flush|event|replica|unavailable|openlineage|message\\.prefix
-              |producer|consumer|admin|schema\\.(history|refresh)|topic\\.(creation|heartbeat|cache))\\..*
-            | topic\\.(prefix|transaction) | (table|schema)\\.(in|ex)clude\\.list | message\\.key\\.columns | tombstones\\.on\\.delete
+              |producer|consumer|admin|schema\\.(history|refresh)|topic\\.(creation|heartbeat|cache)|guardrail|statistics|queue
+              |query|streaming|connection|executor|internal|legacy|money|memory|sourceinfo)\\..*
+            | topic\\.(prefix|transaction) | (table|schema|column)\\.(in|ex)clude\\.list | column\\.(mask|truncate|propagate)\\..*
+            | message\\.key\\.columns | tombstones\\.on\\.delete | skip\\.messages\\.without\\.change | table\\.ignore\\.builtin
             | include\\.(schema\\.changes|unknown\\.datatypes) | provide\\.transaction\\.metadata | extended\\.headers\\.enabled
             | (decimal|hstore|interval|binary)\\.handling\\.mode | time\\.precision\\.mode | (key|value|header)\\.converter.*
+            | read\\.only | publish\\.via\\.partition\\.root | field\\.name\\.adjustment\\.mode
             """, Pattern.COMMENTS);
 
-    private static final Pattern ROUTER_OPTIONS = Pattern.compile("""
-            table\\.field\\.event\\.(id|key|type|timestamp|payload|schema\\.version) | table\\.fields\\.additional\\.placement
-            | table\\.field\\.additional\\.missing | table\\.expand\\.json\\.payload | table\\.json\\.payload\\.null\\.behavior
-            | route\\.(by\\.field|topic\\.regex|topic\\.replacement|tombstone\\.on\\.empty\\.payload)
+    /** Options that Debezium reads, whether or not it lists them among the connector's. */
+    private static final Pattern ALSO_READ = Pattern.compile("""
+            converters | post\\.processors | skipped\\.operations | topic\\.(delimiter|naming\\.strategy)
+            | schema\\.name\\.adjustment\\.mode | datatype\\.propagate\\.source\\.type | include\\.schema\\.comments
             """, Pattern.COMMENTS);
 
-    /** The supported converters ignore other options, which may be credentials. */
-    private static final String CONVERTER_OPTIONS =
-            "(\\.delegate\\.converter\\.type)?(\\.(schemas\\.enable|decimal\\.format|replace\\.null\\.with\\.default|converter\\.encoding))?";
+    /** Options that matter only if records contain their schemas. */
+    private static final Pattern IN_SCHEMAS = Pattern.compile(
+            "schema\\.name\\.adjustment\\.mode|datatype\\.propagate\\.source\\.type|include\\.schema\\.comments");
 
     /** The values with which other options have no effect. */
     private static final Map<String, String> NEUTRAL_VALUES = Map.of(
             "skipped.operations", "none|[udt, ]*",
             "schema.name.adjustment.mode", "none",
-            "field.name.adjustment.mode", "none",
-            "topic.delimiter", "\\.",
-            "table.op.invalid.behavior", "warn|error",
-            "negate", "false");
+            "include.schema.comments", "false",
+            "topic.naming.strategy", "io\\.debezium\\.schema\\.SchemaTopicNamingStrategy",
+            "topic.delimiter", "\\.");
 
-    private static final Pattern PROVIDER_VARIABLE = Pattern.compile("\\$\\{[^}]*:");
+    private final ConnectorOptions options;
+    private final TransformChain transforms;
+    private final ConverterOptions converters;
 
-    private final Map<String, String> options;
-    private final Map<String, String> router = new TreeMap<>();
-    private final Map<String, String> converters = new TreeMap<>();
-    private final List<String> problems = new ArrayList<>();
-    private String topicPattern = ".*";
+    /** Reads the only outbox connector of a file. */
+    public ConnectorConfig(Path file, @Nullable Path workerFile) throws IOException {
+        this(file, workerFile, null, Map.of());
+    }
 
     /**
      * Reads the connector's file, and the worker's for its defaults.
      *
+     * @param name selects one of several connectors
+     * @param overrides replace options of the file. An empty value removes one, or all whose keys begin alike if the key
+     *     ends in {@code *}
      * @throws StartRefused with all options that cannot be reproduced
      */
-    public ConnectorConfig(Path file, @Nullable Path workerFile) throws IOException {
-        this.options = read(file);
-        Map<String, String> worker = workerFile == null ? Map.of() : read(workerFile);
-        if (!get("connector.class", "").endsWith("PostgresConnector")) {
-            throw new StartRefused(
-                    "connector.class in %s is not Debezium's PostgresConnector: pass the connector's JSON or properties file"
-                            .formatted(file));
+    public ConnectorConfig(Path file, @Nullable Path workerFile, @Nullable String name, Map<String, String> overrides)
+            throws IOException {
+        ConnectorFile read = new ConnectorFile(file);
+        Map<String, String> given = new TreeMap<>(read.connector(name));
+        overrides.forEach((key, value) -> {
+            if (key.startsWith("debezium.")) {
+                given.put(key, value);
+            }
+        });
+        Map<String, String> connector = new TreeMap<>(DebeziumServerOptions.toConnector(given));
+        Map<String, String> worker =
+                new TreeMap<>(workerFile == null ? read.worker().orElse(Map.of()) : worker(workerFile));
+        overrides.forEach((key, value) -> override(key, value, connector, worker));
+        this.options = new ConnectorOptions(connector, worker);
+        String connectorClass = options.raw(ConnectorFile.CLASS);
+        if (!connectorClass.matches("(.*\\.)?Postgres(Connector)?")) {
+            throw new StartRefused("connector.class in %s is %s, and only Debezium's PostgresConnector can be moved in"
+                    .formatted(file, connectorClass));
         }
-        options.keySet().stream()
-                .filter(key ->
-                        !key.startsWith("transforms.") && !ACCEPTED.matcher(key).matches())
-                .forEach(key -> requireNeutral(key, key));
-        Stream.concat(options.keySet().stream(), worker.keySet().stream())
-                .filter(key -> key.matches(
-                        "producer\\.(override\\.)?(partitioner\\.(class|ignore\\.keys)|interceptor\\.classes)"))
-                .forEach(this::refuse);
-        readTransforms();
-        for (String name : List.of("key.converter", "value.converter", "header.converter")) {
-            // Kafka Connect takes a converter's options from where its class is named.
-            readConverter(name, options.containsKey(name) ? options : worker);
-        }
+        this.transforms = new TransformChain(options);
+        this.converters = new ConverterOptions(options);
+        DeliveryOptions.checkProducer(options);
+        checkOtherOptions();
+        checkConfirmations();
         if (logicalName().isEmpty()) {
-            problems.add("topic.prefix is missing: pass the connector's complete configuration");
+            options.problem("topic.prefix is missing: pass the connector's complete configuration");
+        } else if (options.isFromDebezium1()
+                && options.raw("extended.headers.enabled").isEmpty()) {
+            options.note("this is a file for Debezium 1, and records will have the context headers of Debezium 3."
+                    + " To omit them, add --set extended.headers.enabled=false");
         }
-        if (get("heartbeat.interval.ms", "0").equals("0")
-                && options.keySet().stream().anyMatch(key -> key.startsWith("message.prefix."))) {
-            problems.add(
-                    "heartbeat.interval.ms is not set, so a connector that filters messages never confirms its last row: set it on the connector");
-        }
-        if (!problems.isEmpty()) {
-            throw new StartRefused(problems);
-        }
+        options.requireNoProblems();
+    }
+
+    /** What the operator should know about the options before the move. */
+    public List<String> notes() {
+        return options.notes();
+    }
+
+    DeliveryOptions delivery(TailraceConfig config) {
+        return DeliveryOptions.compare(options, config);
     }
 
     String slot() {
-        return get("slot.name", "debezium");
+        return options.get("slot.name", "debezium");
     }
 
     String publication() {
-        return get("publication.name", "dbz_publication");
+        return options.get("publication.name", "dbz_publication");
+    }
+
+    String plugin() {
+        return options.keys().contains("plugin.name") ? options.get("plugin.name", "") : "decoderbufs";
     }
 
     boolean captures(String schema, String table) {
-        return isIncluded("schema", schema) && isIncluded("table", schema + "." + table);
+        return options.includes("schema", schema) && options.includes("table", schema + "." + table);
     }
 
     /** The columns that EventRouter reads. */
     Set<String> columns() {
+        Map<String, String> router = transforms.router();
         Set<String> names = new HashSet<>();
         Map.of("id", "id", "key", "aggregateid", "payload", "payload", "timestamp", "", "schema.version", "")
                 .forEach((field, byDefault) -> names.add(router.getOrDefault("table.field.event." + field, byDefault)));
         names.add(router.getOrDefault("route.by.field", "aggregatetype"));
-        split(router.getOrDefault("table.fields.additional.placement", ""))
+        ConnectorOptions.split(router.getOrDefault("table.fields.additional.placement", ""))
                 .forEach(field -> names.add(field.split(":", -1)[0]));
         return names;
     }
 
     /** @throws StartRefused if the records of this table cannot be reproduced */
     MovedTable define(String schema, String table, List<MovedTable.Column> columns) {
-        problems.clear();
         String topic = String.join(".", logicalName(), schema, table).replaceAll("[^\\w.-]", "_");
-        if (!matches("predicates", topicPattern, topic)) {
-            problems.add("predicates: EventRouter is not applied to " + topic
-                    + ": pass the outbox connector's configuration");
-        }
-        for (MovedTable.Column column : columns) {
-            if (column.type().equals("bytea")
-                    && !get("binary.handling.mode", "bytes").equals("bytes")) {
-                refuse("binary.handling.mode");
-            }
-            if (column.type().matches("date|timestamp")
-                    && !get("time.precision.mode", "adaptive").startsWith("adaptive")) {
-                refuse("time.precision.mode");
-            }
-        }
-        boolean hasContext = Boolean.parseBoolean(get("extended.headers.enabled", "true"));
-        MovedTable definition = new MovedTable(topic, hasContext ? logicalName() : null, router, converters, columns);
+        transforms.checkPredicates(topic);
+        columns.forEach(column -> checkColumn(schema + "." + table + "." + column.name(), column));
+        boolean hasContext = Boolean.parseBoolean(options.get("extended.headers.enabled", "true"));
+        MovedTable definition = new MovedTable(
+                topic, hasContext ? logicalName() : null, transforms.router(), converters.all(), columns);
         try {
             EventRouterConverter.validate(definition);
         } catch (RuntimeException e) {
-            problems.add("the rows of %s.%s cannot be converted: %s".formatted(schema, table, e.getMessage()));
+            options.problem("the rows of %s.%s cannot be converted: %s".formatted(schema, table, e.getMessage()));
         }
-        if (!problems.isEmpty()) {
-            throw new StartRefused(problems);
-        }
+        options.requireNoProblems();
         return definition;
     }
 
+    private static Map<String, String> worker(Path file) throws IOException {
+        return new ConnectorFile(file)
+                .worker()
+                .orElseThrow(
+                        () -> new StartRefused(
+                                file
+                                        + " does not have exactly one Connect worker: pass its properties, its KafkaConnect resource, or a Compose file with its variables"));
+    }
+
+    private static void override(String key, String value, Map<String, String> connector, Map<String, String> worker) {
+        if (value.isEmpty()) {
+            String pattern =
+                    key.endsWith("*") ? Pattern.quote(key.substring(0, key.length() - 1)) + ".*" : Pattern.quote(key);
+            connector.keySet().removeIf(each -> each.matches(pattern));
+            worker.keySet().removeIf(each -> each.matches(pattern));
+        } else if (key.matches("\\w+\\.converter.*")
+                && !connector.containsKey(key.replaceFirst("converter.*", "converter"))) {
+            // As the worker's, so that options which the connector sets without the class stay without effect.
+            worker.put(key, value);
+        } else if (key.startsWith("producer.") && !key.startsWith("producer.override.")) {
+            worker.put(key, value);
+        } else if (!key.startsWith("debezium.")) {
+            connector.put(key, value);
+        }
+    }
+
     private String logicalName() {
-        return get("topic.prefix", get("database.server.name", ""));
+        return options.get(options.isFromDebezium1() ? "database.server.name" : "topic.prefix", "");
     }
 
-    private void readTransforms() {
-        List<String> aliases = split(get("transforms", ""));
-        Optional<String> outbox = aliases.stream()
-                .filter(alias -> get("transforms." + alias + ".type", "").equals(EVENT_ROUTER))
-                .findFirst();
-        if (outbox.isEmpty()) {
-            problems.add("transforms lacks " + EVENT_ROUTER + ": only an outbox connector can be moved in");
-            return;
-        }
-        aliases.stream().filter(alias -> !alias.equals(outbox.get())).forEach(alias -> refuse("transforms." + alias));
-        String prefix = "transforms." + outbox.get() + ".";
-        options.keySet().stream().filter(key -> key.startsWith(prefix)).forEach(key -> {
-            String option = key.substring(prefix.length());
-            String value = get(key, "");
-            if (ROUTER_OPTIONS.matcher(option).matches()) {
-                router.put(option, value);
-            } else if (option.equals("predicate")
-                    && get("predicates." + value + ".type", "").endsWith(".TopicNameMatches")) {
-                topicPattern = get("predicates." + value + ".pattern", "");
-            } else if (!option.equals("type")) {
-                requireNeutral(key, option);
+    private void checkOtherOptions() {
+        List<String> ignored = new ArrayList<>(transforms.ignored());
+        for (String key : options.keys()) {
+            if (ACCEPTED.matcher(key).matches()) {
+                continue;
             }
-        });
-    }
-
-    private void readConverter(String name, Map<String, String> from) {
-        if (!from.containsKey(name) && !name.startsWith("header")) {
-            problems.add(name + " is set by the Connect worker: pass its properties file with --worker");
-        }
-        from.forEach((key, value) -> {
-            if (key.matches(name + CONVERTER_OPTIONS)) {
-                converters.put(key, value);
-                if ((key.equals(name) || key.endsWith(".type")) && !EventRouterConverter.isSupported(value)) {
-                    refuse(key + "=" + value);
-                }
+            if (!ALSO_READ.matcher(key).matches() && !DebeziumOptionNames.isConnectorOption(key)) {
+                ignored.add(key);
+            } else if (!options.get(key, "").matches("(?i)|" + NEUTRAL_VALUES.getOrDefault(key, ""))
+                    && (converters.embedSchemas() || !IN_SCHEMAS.matcher(key).matches())) {
+                options.refuse(key, key.equals("skipped.operations") ? "skips inserts" : "changes the records");
             }
-        });
-        // The connector confirms its last row with a logical message or a heartbeat. Both are structs.
-        if (!name.startsWith("header")
-                && from.getOrDefault(name + ".delegate.converter.type", from.getOrDefault(name, ""))
-                        .matches(".*(BinaryData|ByteArray)Converter")) {
-            problems.add(
-                    name
-                            + " would fail on Tailrace's logical messages: use BinaryDataConverter with delegate.converter.type on the connector");
+        }
+        if (!ignored.isEmpty()) {
+            options.note("Debezium 3 ignores these options, and so does Tailrace: " + String.join(", ", ignored));
+        }
+        if (options.raw("slot.stream.params").matches("(?i).*origin\\s*=\\s*none.*")) {
+            options.refuse("slot.stream.params", "skips rows that were replicated into this database");
         }
     }
 
-    private void requireNeutral(String key, String option) {
-        if (!options.getOrDefault(key, "").matches("(?i)" + NEUTRAL_VALUES.getOrDefault(option, ""))) {
-            refuse(key);
+    /** The move waits until the connector confirms a position in its slot. */
+    private void checkConfirmations() {
+        if (options.keys().stream().anyMatch(key -> key.startsWith("message.prefix."))
+                && options.get("heartbeat.interval.ms", "0").equals("0")) {
+            options.problem(
+                    "heartbeat.interval.ms is not set, so a connector that filters messages never confirms its last row: set it on the connector");
         }
+        Map.of("flush.lsn.source", "false", "lsn.flush.mode", "manual", "snapshot.mode", "initial_only")
+                .forEach((key, value) -> {
+                    if (options.raw(key).equalsIgnoreCase(value)) {
+                        options.problem(
+                                "with %s=%s the connector never confirms its last row: remove the option from the connector"
+                                        .formatted(key, value));
+                    }
+                });
     }
 
-    private void refuse(String key) {
-        problems.add(key + " cannot be reproduced: remove it if consumers do not depend on it");
-    }
-
-    private String get(String key, String byDefault) {
-        String value = options.getOrDefault(key, byDefault);
-        if (PROVIDER_VARIABLE.matcher(value).find()) {
-            throw new StartRefused(key + " uses a configuration provider: write its value into the file");
+    private void checkColumn(String qualified, MovedTable.Column column) {
+        String effect = "changes the published column " + column.name();
+        if (column.type().equals("bytea")
+                && !options.get("binary.handling.mode", "bytes").equals("bytes")) {
+            options.refuse("binary.handling.mode", effect);
         }
-        return value;
-    }
-
-    private boolean isIncluded(String kind, String name) {
-        Predicate<String> lists =
-                key -> split(get(key, "")).stream().anyMatch(pattern -> matches(key, "(?i)" + pattern, name));
-        return get(kind + ".include.list", "").isEmpty()
-                ? !lists.test(kind + ".exclude.list")
-                : lists.test(kind + ".include.list");
-    }
-
-    private static boolean matches(String key, String pattern, String text) {
-        try {
-            return text.matches(pattern);
-        } catch (PatternSyntaxException e) {
-            throw new StartRefused(key + " has an invalid regular expression: " + e.getDescription());
+        if (column.type().matches("date|timestamp")
+                && !options.get("time.precision.mode", "adaptive").startsWith("adaptive")) {
+            options.refuse("time.precision.mode", effect);
         }
-    }
-
-    private static List<String> split(String list) {
-        return Stream.of(list.split(","))
-                .map(String::strip)
-                .filter(item -> !item.isEmpty())
-                .toList();
-    }
-
-    private static Map<String, String> read(Path file) throws IOException {
-        String text = TextFile.read(file);
-        Map<String, String> read = new TreeMap<>();
-        try {
-            if (text.stripLeading().startsWith("{")) {
-                JsonNode json = new ObjectMapper().readTree(text);
-                (json.has("config") ? json.get("config") : json)
-                        .properties().stream()
-                                .filter(option -> !option.getValue().isNull())
-                                .forEach(option -> read.put(
-                                        option.getKey(),
-                                        option.getValue().asText().strip()));
-            } else {
-                Properties properties = new Properties();
-                properties.load(new StringReader(text));
-                properties.forEach((key, value) ->
-                        read.put(key.toString(), value.toString().strip()));
-            }
-        } catch (JacksonException e) {
-            // The parser's message could quote a password.
-            throw new StartRefused(file + " is not valid JSON"
-                    + (e.getLocation() == null
-                            ? ""
-                            : ": correct line " + e.getLocation().getLineNr()));
-        } catch (IllegalArgumentException e) {
-            throw new StartRefused(file + " is not a valid properties file: " + e.getMessage());
+        if (!column.name().matches("[A-Za-z][A-Za-z0-9]*")
+                && !options.get("field.name.adjustment.mode", "none")
+                        .matches(column.name().matches("[A-Za-z_]\\w*") ? "none|avro" : "none")) {
+            options.refuse("field.name.adjustment.mode", effect);
         }
-        return read;
+        if (!options.includes("column", qualified)) {
+            options.refuse(
+                    options.raw("column.include.list").isEmpty() ? "column.exclude.list" : "column.include.list",
+                    "leaves out the published column " + column.name());
+        }
+        String changing = converters.embedSchemas() ? "(mask|truncate|propagate)" : "(mask|truncate)";
+        options.keys().stream()
+                .filter(key -> key.matches("column\\." + changing + "\\..*") && options.lists(key, qualified))
+                .forEach(key -> options.refuse(key, effect));
     }
 }

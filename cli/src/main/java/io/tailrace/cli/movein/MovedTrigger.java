@@ -81,12 +81,14 @@ final class MovedTrigger {
             setState(before.get().definitions(), "replaced", before.get().table());
             dropFunctions(before.get(), functionName(table.qualified()));
         }
-        // Random, so that no row from before the check in fill_event can refer to it.
+        // Random, so that no row from before the check in fill_event can refer to it. New for a table without the
+        // trigger, because an engine waits for the connector only when it meets an id for the first time.
         String id = text(
                 "SELECT coalesce(min(id::text), gen_random_uuid()::text) FROM " + definitions
-                        + " WHERE slot = ? AND definition = ?",
+                        + " WHERE slot = ? AND definition = ? AND ?",
                 slot,
-                definition.toJson());
+                definition.toJson(),
+                before.flatMap(MovedTableStatus::carrier).equals(Optional.of(table.qualified())));
         Sql.run(
                 connection,
                 "INSERT INTO " + definitions + " VALUES (?::uuid, ?, ?) ON CONFLICT DO NOTHING",

@@ -49,23 +49,21 @@ record OutboxTable(String schema, String name, String qualified) {
 
     /** @param moved the tables that count although they are not in the connector's publication any more */
     static OutboxTable find(Connection connection, ConnectorConfig connector, List<String> moved) throws SQLException {
-        List<OutboxTable> tables = Sql.list(
-                        connection,
-                        PUBLISHED_OR_MOVED,
-                        OutboxTable::read,
-                        connector.publication(),
-                        Sql.array(connection, "text", moved, name -> name))
-                .stream()
+        List<OutboxTable> candidates = Sql.list(
+                connection,
+                PUBLISHED_OR_MOVED,
+                OutboxTable::read,
+                connector.publication(),
+                Sql.array(connection, "text", moved, name -> name));
+        List<OutboxTable> tables = candidates.stream()
                 .filter(table -> connector.captures(table.schema, table.name))
                 .toList();
         if (tables.isEmpty()) {
-            throw new StartRefused(
-                    "table.include.list matches no table of publication %s in this database: check publication.name and source.database"
-                            .formatted(connector.publication()));
+            throw new StartRefused(whyNoMatch(connection, connector.publication()));
         }
         if (tables.size() > 1) {
             throw new StartRefused(
-                    "table.include.list matches %s: give the outbox table its own connector and publication"
+                    "the connector captures %s, and the move would end all of that: give the outbox table its own connector and publication, with table.include.list"
                             .formatted(
                                     tables.stream().map(OutboxTable::qualified).toList()));
         }
@@ -157,6 +155,20 @@ record OutboxTable(String schema, String name, String qualified) {
                 CREATE OR REPLACE FUNCTION %s RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
                 SET search_path = pg_catalog, pg_temp SET DateStyle = ISO SET TimeZone = UTC SET bytea_output = hex
                 SET quote_all_identifiers = off SET standard_conforming_strings = on AS %s""".formatted(function, literal(body));
+    }
+
+    private static String whyNoMatch(Connection connection, String publication) throws SQLException {
+        if (!Sql.isTrue(connection, "SELECT true FROM pg_publication WHERE pubname = ?", publication)) {
+            return "this database has no publication %s: check publication.name and source.database"
+                    .formatted(publication);
+        }
+        List<String> published = Sql.list(
+                connection,
+                "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ? ORDER BY 1 LIMIT 10",
+                row -> row.getString(1),
+                publication);
+        return "table.include.list and schema.include.list match no table of publication %s, such as %s: correct them. A partitioned table needs publish_via_partition_root"
+                .formatted(publication, published);
     }
 
     private static OutboxTable read(ResultSet row) throws SQLException {

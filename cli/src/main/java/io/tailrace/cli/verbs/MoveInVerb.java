@@ -15,6 +15,8 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,14 +33,26 @@ final class MoveInVerb extends Verb {
     @Mixin
     private final SingleSourceOption config = new SingleSourceOption();
 
-    @Parameters(paramLabel = "<connector>", description = "The connector's JSON or properties file.")
+    @Parameters(
+            paramLabel = "<connector>",
+            description = "The connector's JSON, properties or YAML, or the script that registers it.")
     private Path connectorFile = Path.of("");
 
     @Option(
             names = "--worker",
             paramLabel = "<file>",
-            description = "The Connect worker's properties, for its converters.")
+            description = "The Connect worker's properties, KafkaConnect resource or Compose file.")
     private @Nullable Path workerFile;
+
+    @Option(names = "--name", paramLabel = "<connector>", description = "Choose one of several connectors in the file.")
+    private @Nullable String name;
+
+    @Option(
+            names = "--set",
+            paramLabel = "<key=value>",
+            description =
+                    "Replace an option of the file, such as a placeholder. An empty value removes it. Repeatable.")
+    private Map<String, String> overrides = new LinkedHashMap<>();
 
     @Option(
             names = "--unrelated-slots",
@@ -60,7 +74,7 @@ final class MoveInVerb extends Verb {
         if (waitSeconds < 0) {
             throw new UsageError("--wait-seconds must not be negative");
         }
-        ConnectorConfig connector = new ConnectorConfig(connectorFile, workerFile);
+        ConnectorConfig connector = new ConnectorConfig(connectorFile, workerFile, name, overrides);
         TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
         try (Connection connection =
                 Sessions.of(loadedConfig.source(), SessionPurpose.SCHEMA).open()) {
@@ -68,6 +82,8 @@ final class MoveInVerb extends Verb {
                     new ChangeOver(connection, loadedConfig, connector, ConfigOption.splitList(unrelatedSlots));
             err().println(
                             "note: engines and routers must run this release, and consumers need isolation.level=read_committed");
+            changeOver.notes().forEach(note -> err().println("note: " + note));
+            err().flush();
             if (dryRun) {
                 out().println(changeOver.describe());
             } else {

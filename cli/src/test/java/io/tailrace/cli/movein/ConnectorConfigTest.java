@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ConnectorConfigTest {
 
-    private static final String PROPERTIES = """
+    static final String PROPERTIES = """
             connector.class=io.debezium.connector.postgresql.PostgresConnector
             database.password=hidden
             database.user=${env:USER}
@@ -62,13 +62,22 @@ class ConnectorConfigTest {
                 "transforms=o,unwrap",
                 "transforms=",
                 "transforms.o.tracing.span.context.field=span",
-                "transforms.o.table.op.invalid.behavior=fatal",
                 "transforms.o.route.topic.replacement=${env:TOPIC}",
                 "transforms.o.negate=true",
                 "column.mask.with.3.chars=.*",
                 "skipped.operations=c",
                 "producer.override.partitioner.class=Custom",
-                "unknown.option=1"
+                "producer.override.value.serializer=Custom",
+                "column.exclude.list=.*payload",
+                "post.processors=reselect",
+                "converters=custom",
+                "schema.name.adjustment.mode=avro",
+                "slot.stream.params=origin=none",
+                "lsn.flush.mode=manual",
+                "transforms.o.predicate=p\npredicates.p.type=HasHeaderKey",
+                "transforms=f,o\ntransforms.f.predicate=p\npredicates.p.type=TopicNameMatches\npredicates.p.pattern=shop.*",
+                "transforms=o,f\ntransforms.f.predicate=p\npredicates.p.type=RecordIsTombstone",
+                "slot.name=$SLOT"
             })
     void refusesOptionByName(String option) {
         assertThatThrownBy(() -> define(PROPERTIES + option))
@@ -76,9 +85,56 @@ class ConnectorConfigTest {
                 .hasMessageContaining(option.substring(0, option.indexOf('=')));
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "unknown.option=1",
+                "table.whitelist=public.other",
+                "transforms.o.table.field.event.payload.id=other",
+                "transforms.o.table.op.invalid.behavior=fatal",
+                "header.converter.schemas.enable=false"
+            })
+    void notesOptionWithoutEffect(String option) throws IOException {
+        assertThat(define(PROPERTIES + option)).isEqualTo(define(PROPERTIES));
+        ConnectorConfig config = read(PROPERTIES + option);
+        assertThat(config.notes()).singleElement().asString().contains(option.substring(0, option.indexOf('=')));
+        assertThat(config.captures("public", "outbox")).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "column.exclude.list=public.outbox.note",
+                "column.mask.with.3.chars=public.users.name",
+                "field.name.adjustment.mode=avro",
+                "skip.messages.without.change=true",
+                "publish.via.partition.root=true",
+                "producer.override.partitioner.ignore.keys=false",
+                "transforms.o.predicate=p\ntransforms.o.negate=true\npredicates.p.type=RecordIsTombstone",
+                "transforms.o.predicate=p\ntransforms.o.negate=true\npredicates.p.type=TopicNameMatches\npredicates.p.pattern=__.*",
+                "transforms=f,o\ntransforms.f.predicate=p\npredicates.p.type=TopicNameMatches\npredicates.p.pattern=.*message",
+                "transforms=o,f\ntransforms.f.predicate=p\npredicates.p.type=TopicNameMatches\npredicates.p.pattern=__debezium-heartbeat.*"
+            })
+    void acceptsOptionThatLeavesTheseRecordsAlone(String option) throws IOException {
+        assertThat(define(PROPERTIES + option)).isEqualTo(define(PROPERTIES));
+    }
+
+    @Test
+    void followsOldListsOnlyInFileOfDebezium1() throws IOException {
+        ConnectorConfig config =
+                read(PROPERTIES.replace("topic.prefix", "database.server.name") + "table.whitelist=public.outbox");
+
+        assertThat(config.captures("public", "outbox")).isTrue();
+        assertThat(config.captures("public", "other")).isFalse();
+    }
+
+    private ConnectorConfig read(String text) throws IOException {
+        return new ConnectorConfig(Files.writeString(directory.resolve("connector"), text), null);
+    }
+
     private String define(String text) throws IOException {
-        ConnectorConfig config = new ConnectorConfig(Files.writeString(directory.resolve("connector"), text), null);
-        return config.define(
+        return read(text)
+                .define(
                         "public",
                         "outbox",
                         Stream.of("id", "aggregatetype", "aggregateid", "payload")
