@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
@@ -188,18 +189,29 @@ public final class TopicProvisioner {
         }
     }
 
+    /**
+     * Like {@link #topicIds}, for topics that were just ensured. Waits for them, because each call may reach another
+     * broker, whose metadata lag.
+     */
+    public Map<String, String> awaitTopicIds(List<String> names) {
+        return awaitAll(names, () -> topicIds(names));
+    }
+
     private Map<String, TopicSpec.ActualTopic> awaitMetadata(List<TopicSpec> specs) {
+        return awaitAll(specs.stream().map(TopicSpec::name).toList(), () -> describe(specs));
+    }
+
+    private static <T> Map<String, T> awaitAll(List<String> names, Supplier<Map<String, T>> lookUp) {
         long deadline = System.nanoTime() + PROPAGATION_TIMEOUT.toNanos();
         while (true) {
-            Map<String, TopicSpec.ActualTopic> found = describe(specs);
-            if (found.size() == specs.size()) {
+            Map<String, T> found = lookUp.get();
+            if (found.keySet().containsAll(names)) {
                 return found;
             }
             if (System.nanoTime() - deadline > 0) {
                 throw new TimeoutException("topics are still unknown " + PROPAGATION_TIMEOUT.toSeconds()
                         + " s after they were created: "
-                        + specs.stream()
-                                .map(TopicSpec::name)
+                        + names.stream()
                                 .filter(name -> !found.containsKey(name))
                                 .collect(Collectors.joining(", ")));
             }

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.slf4j.Logger;
@@ -39,7 +40,7 @@ public record EngineTopics(TailraceConfig config) {
     /** Looks up the topic ids without creating or verifying the topics. */
     public TopicIds ids() {
         try (Admin admin = KafkaClients.admin(config.kafka())) {
-            return ids(provisioner(admin, false));
+            return ids(provisioner(admin, false)::topicIds);
         }
     }
 
@@ -54,7 +55,7 @@ public record EngineTopics(TailraceConfig config) {
             TopicProvisioner provisioner = provisioner(admin, create);
             new PartitionCountCheck(admin, config)
                     .ensureTopics(provisioner, catalog().engineTopics(), List.of());
-            return ids(provisioner);
+            return ids(provisioner::awaitTopicIds);
         }
     }
 
@@ -143,10 +144,9 @@ public record EngineTopics(TailraceConfig config) {
                 config.topics().partitions());
     }
 
-    private TopicIds ids(TopicProvisioner provisioner) {
+    private TopicIds ids(Function<List<String>, Map<String, String>> lookUp) {
         Topics names = config.topicNames();
-        Map<String, String> ids =
-                provisioner.topicIds(List.of(names.rawEvents(), names.rawCommands(), names.positions()));
+        Map<String, String> ids = lookUp.apply(List.of(names.rawEvents(), names.rawCommands(), names.positions()));
         return new TopicIds(
                 ids.getOrDefault(names.rawEvents(), ""),
                 ids.getOrDefault(names.rawCommands(), ""),
