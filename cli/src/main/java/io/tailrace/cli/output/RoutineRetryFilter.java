@@ -1,0 +1,41 @@
+package io.tailrace.cli.output;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A Logback filter that drops the warnings of Kafka's producer about retries that a healthy cluster causes. Public
+ * because Logback instantiates it.
+ *
+ * <p>A broker refuses a transaction's first records with {@code CONCURRENT_TRANSACTIONS} until it has finished the
+ * previous transaction. A later batch can then overtake the refused one, and gets {@code OUT_OF_ORDER_SEQUENCE_NUMBER}.
+ * The producer repeats both in order. A batch that is refused for seconds means trouble, so its warnings pass.
+ */
+public final class RoutineRetryFilter extends Filter<ILoggingEvent> {
+
+    private static final String SENDER = "org.apache.kafka.clients.producer.internals.Sender";
+
+    /** Kafka formats the message itself, so the event has no arguments. */
+    private static final Pattern RETRY = Pattern.compile(
+            "retrying \\(([0-9]{1,10}) attempts left\\)\\. Error: (CONCURRENT_TRANSACTIONS|OUT_OF_ORDER_SEQUENCE_NUMBER)");
+
+    /** The backoff doubles from 5 ms to 1 s, so these retries take about three seconds. */
+    private static final int ROUTINE_RETRIES = 10;
+
+    @Override
+    public FilterReply decide(ILoggingEvent event) {
+        return isRoutineRetry(event) ? FilterReply.DENY : FilterReply.NEUTRAL;
+    }
+
+    private static boolean isRoutineRetry(ILoggingEvent event) {
+        if (!event.getLevel().equals(Level.WARN) || !event.getLoggerName().equals(SENDER)) {
+            return false;
+        }
+        Matcher retry = RETRY.matcher(event.getFormattedMessage());
+        return retry.find() && Long.parseLong(retry.group(1)) >= Integer.MAX_VALUE - ROUTINE_RETRIES;
+    }
+}
