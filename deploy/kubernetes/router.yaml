@@ -1,5 +1,5 @@
 # A router keeps its name, which is its instance id, and its volume. It therefore resumes without a rebuild of its state.
-# While it restarts, its partitions wait for it, until its session expires after 45 s.
+# While it restarts, the other router serves its partitions.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -44,6 +44,7 @@ public final class ClientSettings {
         Map<String, Object> settings = common(kafka);
         settings.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
         settings.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
+        KafkaTimeouts.addProducer(settings);
         settings.put(ProducerConfig.ACKS_CONFIG, "all");
         settings.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
         return settings;
@@ -72,6 +73,7 @@ public final class ClientSettings {
         settings.entrySet()
                 .removeIf(each -> !KafkaPropertyRules.ruleFor(each.getKey())
                         .passes(each.getValue().toString()));
+        KafkaTimeouts.addCommon(settings);
         ReloadingCredentials.install(kafka, settings);
         settings.put(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, kafka.bootstrapServers());
         return settings;

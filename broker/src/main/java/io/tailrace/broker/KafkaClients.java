@@ -39,6 +39,7 @@ public final class KafkaClients {
         if (!KafkaSecurityValidator.protocol(settings).equals("PLAINTEXT")) {
             effective.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, LOGIN_RETRY_MILLIS);
         }
+        KafkaTimeouts.limitAdminConnections(effective);
         return create(effective, Admin::create);
     }
 

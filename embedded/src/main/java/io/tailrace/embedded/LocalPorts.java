@@ -10,7 +10,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Finds and checks free TCP ports on the loopback address. */
-final class LocalPorts {
+public final class LocalPorts {
 
     private LocalPorts() {}
 
@@ -26,7 +26,7 @@ final class LocalPorts {
             new AtomicInteger(ThreadLocalRandom.current().nextInt(MAX_PORT - MIN_PORT));
 
     /** Returns a currently free port. Another process may bind it first, so callers must be prepared to retry. */
-    static int findFree() {
+    public static int findFree() {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             int port = MIN_PORT + NEXT.getAndIncrement() % (MAX_PORT - MIN_PORT);
             if (isFree(port)) {

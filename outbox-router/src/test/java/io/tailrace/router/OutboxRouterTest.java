@@ -331,11 +331,7 @@ class OutboxRouterTest {
         }
         try (Admin admin = stack.admin()) {
             String group = ns + ".router";
-            // A static member stays in the group until its session times out.
-            admin.removeMembersFromConsumerGroup(
-                            group, new org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions())
-                    .all()
-                    .get();
+            // Kafka refuses this unless the router has left its group.
             admin.deleteConsumerGroupOffsets(group, java.util.Set.of(new TopicPartition(ns + ".raw.events", 1)))
                     .all()
                     .get();

@@ -83,7 +83,6 @@ class SubscriptionRolloutTest {
         TailraceConfig fullConfig = new TailraceConfig(
                 config.namespace(),
                 config.sources(),
-                // A static member keeps its partitions until its session ends, 45 s by default.
                 new KafkaConfig(
                         stack.bootstrapServers(), Map.of("session.timeout.ms", "6000", "heartbeat.interval.ms", "500")),
                 config.topics(),

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,9 +70,6 @@ class SecondInstanceTest {
         }
         try (Admin admin = stack.admin()) {
             String group = stack.namespace() + ".router";
-            admin.removeMembersFromConsumerGroup(group, new RemoveMembersFromConsumerGroupOptions())
-                    .all()
-                    .get();
             admin.deleteConsumerGroups(List.of(group)).all().get();
         }
         startAndAwaitReady(PipelineStage.ROUTER, withoutHostname(stack, "third"))

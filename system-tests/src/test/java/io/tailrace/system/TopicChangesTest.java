@@ -140,7 +140,7 @@ class TopicChangesTest {
                 namespace.routerApplicationId(),
                 namespace.executorGroup("commands", source),
                 namespace.executorGroup("billing", source))) {
-            // Kafka refuses until the session of the static member has ended.
+            // Kafka refuses while the group has members.
             await().atMost(TIMEOUT)
                     .ignoreExceptions()
                     .untilAsserted(() ->

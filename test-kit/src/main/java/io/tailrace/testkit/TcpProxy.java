@@ -37,6 +37,8 @@ public final class TcpProxy implements AutoCloseable {
     private final Set<Socket> abandoned = ConcurrentHashMap.newKeySet();
     // Permanently silent connections, by the client port that the server sees.
     private final Set<Integer> silenced = ConcurrentHashMap.newKeySet();
+    // Sockets of the connections that were open at a call of resumeForNewConnections.
+    private final Set<Socket> dead = ConcurrentHashMap.newKeySet();
     private final Object lock = new Object();
     // Both guarded by gate.
     private State state = State.FORWARDING;
@@ -112,6 +114,12 @@ public final class TcpProxy implements AutoCloseable {
         setState(State.FORWARDING);
     }
 
+    /** Ends a {@link #silence} for new connections. Those that are open now stay silent, and are never closed. */
+    public void resumeForNewConnections() {
+        dead.addAll(sockets);
+        resume();
+    }
+
     /** Counts the open connections. */
     public int connections() {
         return sockets.size() / 2;
@@ -172,7 +180,7 @@ public final class TcpProxy implements AutoCloseable {
         sockets.add(client);
         Socket server = new Socket();
         try {
-            if (!awaitForwarding(0)) {
+            if (!awaitForwarding(client, 0)) {
                 reset(client);
                 return;
             }
@@ -204,12 +212,12 @@ public final class TcpProxy implements AutoCloseable {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                if (!awaitForwarding(localPort)) {
+                if (!awaitForwarding(from, localPort)) {
                     break;
                 }
                 out.write(buffer, 0, count);
             }
-            awaitForwarding(localPort);
+            awaitForwarding(from, localPort);
             to.shutdownOutput();
             if (from.isOutputShutdown() || to.isInputShutdown()) {
                 from.close();
@@ -224,9 +232,10 @@ public final class TcpProxy implements AutoCloseable {
     }
 
     /** Blocks while the connection is silent. Returns false if the proxy is refusing or closed. */
-    private boolean awaitForwarding(int localPort) {
+    private boolean awaitForwarding(Socket from, int localPort) {
         synchronized (lock) {
-            while (state == State.SILENT || (silenced.contains(localPort) && state != State.CLOSED)) {
+            while (state == State.SILENT
+                    || ((silenced.contains(localPort) || dead.contains(from)) && state != State.CLOSED)) {
                 try {
                     lock.wait();
                 } catch (InterruptedException e) {

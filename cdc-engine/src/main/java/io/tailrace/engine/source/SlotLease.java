@@ -31,11 +31,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class SlotLease implements AutoCloseable {
 
-    /** The lease expires after this time without a ping. A shorter lease would be lost in JVM pauses. */
-    public static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
+    /** The lease expires after this time without a ping. With a takeover, a frozen holder then costs under 15 s. */
+    public static final Duration IDLE_TIMEOUT = Duration.ofSeconds(8);
 
     /** Several pings fit into the timeout, so one slow response does not lose the lease. */
-    static final Duration PING_INTERVAL = Duration.ofSeconds(3);
+    static final Duration PING_INTERVAL = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(SlotLease.class);
 

@@ -5,6 +5,7 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.KafkaTimeouts;
 import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -15,6 +16,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -57,7 +59,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     /** For blocking Kafka calls, including the final commit and leaving the group. */
     static final Duration KAFKA_CALL_TIMEOUT = Duration.ofSeconds(2);
 
-    /** The coordinator counts as unreachable after this time or three missed heartbeats, whichever is longer. */
+    /** The least time without a heartbeat's response after which the coordinator counts as unreachable. */
     private static final Duration MIN_HEARTBEAT_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration INITIAL_COMMIT_TIMEOUT = Duration.ofSeconds(10);
@@ -71,12 +73,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     /** Added partitions are noticed within this time. */
     private static final int METADATA_MAX_AGE_MILLIS = 5_000;
 
-    /** Also bounds the wait for a join that a restarting coordinator never answers. Handlers run on other threads. */
-    private static final int MAX_POLL_INTERVAL_MILLIS = 60_000;
-
     private static final int MAX_POLL_RECORDS = 500;
-
-    private static final int DEFAULT_SESSION_TIMEOUT_MILLIS = 10_000;
 
     private final TailraceConfig config;
     private final KeyedWorkerPool queues;
@@ -101,7 +98,9 @@ public final class ExecutorConsumer implements AutoCloseable {
         this.queues = queues;
         this.metrics = metrics;
         Duration threeMissed = heartbeatInterval(config).multipliedBy(3);
-        this.heartbeatTimeout = threeMissed.compareTo(MIN_HEARTBEAT_TIMEOUT) > 0 ? threeMissed : MIN_HEARTBEAT_TIMEOUT;
+        // A member sends no heartbeats while it joins, and brokers delay a new group by 3 s for each wave of members.
+        Duration joining = Collections.min(List.of(sessionTimeout(config), KafkaTimeouts.SESSION));
+        this.heartbeatTimeout = Collections.max(List.of(MIN_HEARTBEAT_TIMEOUT, threeMissed, joining));
     }
 
     /** Returns the topics of due commands. Every partition must have a committed offset before {@link #start}. */
@@ -122,12 +121,12 @@ public final class ExecutorConsumer implements AutoCloseable {
     /** Returns the time without heartbeats after which the broker reassigns a member's partitions. */
     public static Duration sessionTimeout(TailraceConfig config) {
         String configured = config.kafka().properties().get(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
-        return Duration.ofMillis(configured == null ? DEFAULT_SESSION_TIMEOUT_MILLIS : Long.parseLong(configured));
+        return configured == null ? KafkaTimeouts.SESSION : Duration.ofMillis(Long.parseLong(configured));
     }
 
     private static Duration heartbeatInterval(TailraceConfig config) {
         String configured = config.kafka().properties().get(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
-        return configured == null ? sessionTimeout(config).dividedBy(5) : Duration.ofMillis(Long.parseLong(configured));
+        return configured == null ? KafkaTimeouts.HEARTBEAT : Duration.ofMillis(Long.parseLong(configured));
     }
 
     /**
@@ -221,11 +220,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, spec.group());
         KeyPartitions.useAssignor(settings, config, KeyPartitions.OriginalCountStickyAssignor.class);
-        settings.putIfAbsent(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, DEFAULT_SESSION_TIMEOUT_MILLIS);
-        settings.put(
-                ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,
-                Math.toIntExact(heartbeatInterval(config).toMillis()));
-        settings.putIfAbsent(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, MAX_POLL_INTERVAL_MILLIS);
+        KafkaTimeouts.addGroupMember(settings);
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
         settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 100);
         settings.putIfAbsent(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, MAX_PARTITION_FETCH_BYTES);

@@ -5,6 +5,7 @@ import io.tailrace.broker.ConsumerPositions;
 import io.tailrace.broker.GroupOffsetInitializer;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.KafkaTimeouts;
 import io.tailrace.broker.KeyPartitions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -219,6 +220,7 @@ public final class SecretScrubber implements AutoCloseable {
     private Map<String, Object> settings() {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, group());
+        KafkaTimeouts.addGroupMember(settings);
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
         KeyPartitions.useAssignor(settings, config, KeyPartitions.OriginalCountRangeAssignor.class);
         return settings;

@@ -24,7 +24,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.streams.KafkaClientSupplier;
+import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.internals.StreamsPartitionAssignor;
+import org.apache.kafka.streams.processor.internals.assignment.AssignorConfiguration;
 
 /**
  * Supplies Kafka Streams with the router's customized producers, consumers and admin client.
@@ -160,7 +162,10 @@ record RouterClientSupplier(
         }
     }
 
-    /** The Kafka Streams assignor, ignoring added partitions. Public because Kafka instantiates it. */
+    /**
+     * The Kafka Streams assignor. It ignores added partitions, and aborts the transactions of routers that have left.
+     * Public because Kafka instantiates it.
+     */
     public static final class OriginalCountStreamsAssignor extends StreamsPartitionAssignor {
         private Map<String, ?> settings = Map.of();
 
@@ -172,7 +177,21 @@ record RouterClientSupplier(
 
         @Override
         public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
-            return super.assign(KeyPartitions.withoutAddedPartitions(cluster, settings), members);
+            RouterRoster roster = new RouterRoster(members.groupSubscription().values());
+            roster.abortTransactionsOfOthers(
+                    new AssignorConfiguration(settings).referenceContainer().adminClient,
+                    String.valueOf(settings.get(StreamsConfig.APPLICATION_ID_CONFIG)));
+            Cluster used = KeyPartitions.withoutAddedPartitions(cluster, settings);
+            return roster.hasSingleRouter() ? withoutStandbys().assign(used, members) : super.assign(used, members);
+        }
+
+        /** Kafka Streams would warn at each rebalance that a single router has no place for standby tasks. */
+        private StreamsPartitionAssignor withoutStandbys() {
+            Map<String, Object> changed = new HashMap<>(settings);
+            changed.put(StreamsConfig.NUM_STANDBY_REPLICAS_CONFIG, 0);
+            StreamsPartitionAssignor assignor = new StreamsPartitionAssignor();
+            assignor.configure(changed);
+            return assignor;
         }
     }
 }

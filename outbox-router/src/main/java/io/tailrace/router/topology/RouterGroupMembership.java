@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Names this router's static consumer group members, one per stream thread, and removes the members of dead threads.
  *
- * <p>A router does not leave the group at shutdown, because each restart would then move state stores. Thread-safe.
+ * <p>A router that restarts after a crash replaces its members without waiting for their sessions to end. Thread-safe.
  */
 public final class RouterGroupMembership {
 

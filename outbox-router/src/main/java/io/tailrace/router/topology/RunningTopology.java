@@ -16,6 +16,7 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.streams.CloseOptions;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.StreamsException;
@@ -106,15 +107,19 @@ public final class RunningTopology implements AutoCloseable {
                 () -> offsetInitializer.journal().ensure(admin));
     }
 
-    /** Stops the threads and saves the offset checkpoint. The next partition owner repeats any uncommitted work. */
+    /**
+     * Stops the threads, leaves the group so that other routers take over at once, and saves the offset checkpoint. The
+     * next partition owner repeats any uncommitted work.
+     */
     @Override
     public void close() {
         failureHandler.close();
         journalCheck.close();
-        if (streams.close(STOP_TIMEOUT)) {
+        if (streams.close(CloseOptions.timeout(STOP_TIMEOUT)
+                .withGroupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP))) {
             saveOffsets.run();
         } else {
-            LOG.warn("Router did not stop within {} s; its open transaction will time out", STOP_TIMEOUT.toSeconds());
+            LOG.warn("Router did not stop within {} s; its open transaction will be aborted", STOP_TIMEOUT.toSeconds());
         }
     }
 

@@ -59,7 +59,7 @@ final class StreamThreadFailureHandler implements StreamsUncaughtExceptionHandle
     /**
      * @param startupCheck repeats the startup checks; throws {@link StartRefused} if they fail
      * @param removeMember removes the named thread's static member from the group. Otherwise the member would keep its
-     *     partitions from the replacement until its session times out, by default after 45 s.
+     *     partitions from the replacement until its session times out.
      * @param healthListener receives health changes and their reasons
      * @param clockMillis a monotonic clock
      */

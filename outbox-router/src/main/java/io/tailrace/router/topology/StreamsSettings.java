@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.KafkaTimeouts;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
@@ -21,22 +22,29 @@ final class StreamsSettings {
 
     private static final int POLL_MILLIS = 10;
 
-    /** A send to a deleted topic blocks the stream thread for this long. {@link DestinationMonitor} makes that rare. */
-    private static final int MAX_BLOCK_MILLIS = 10_000;
-
     /**
-     * An unacknowledged send aborts its transaction after this time. All rows of a thread wait this long if a topic is
-     * deleted between its last check and a send.
+     * A send or commit that is unanswered for this long fails the thread, whose stores are then rebuilt. All rows of a
+     * thread also wait this long if a topic is deleted between its last check and a send. {@link DestinationMonitor}
+     * makes that rare.
      */
-    private static final int DELIVERY_TIMEOUT_MILLIS = 12_000;
+    private static final int WRITE_TIMEOUT_MILLIS = (int) KafkaTimeouts.BROKER_FAILOVER.toMillis();
 
-    private static final int REQUEST_TIMEOUT_MILLIS = 10_000;
+    private static final int REQUEST_TIMEOUT_MILLIS = (int) KafkaTimeouts.REQUEST.toMillis();
+
+    /** A second router keeps a copy of each store, so that it takes over without reading the whole changelog. */
+    private static final int STANDBY_REPLICAS = 1;
+
+    /** A router that had to copy stores gets its partitions at the next such check. This is the least that Kafka allows. */
+    private static final long PROBING_INTERVAL_MILLIS = 60_000;
 
     /** The maximum time until the group leader discovers a new subscription's topic. */
     private static final int METADATA_MAX_AGE_MILLIS = 60_000;
 
-    /** Added to the commit interval. A transaction left open by a crash blocks readers until it times out. */
-    private static final int TRANSACTION_MARGIN_MILLIS = 10_000;
+    /**
+     * Added to the commit interval, so that a transaction outlasts a broker's death. One that a crash left open does not
+     * wait for this timeout, because {@link RouterRoster} aborts it.
+     */
+    private static final int TRANSACTION_MARGIN_MILLIS = WRITE_TIMEOUT_MILLIS;
 
     /** Local stores are reusable for half of this time; see {@link RouterStateDirectory}. */
     private static final long TOMBSTONE_RETENTION_MILLIS = Duration.ofDays(7).toMillis();
@@ -69,6 +77,8 @@ final class StreamsSettings {
                 StreamsConfig.REPLICATION_FACTOR_CONFIG, config.topics().replication(),
                 // Order across topics is not relied on, so no topic waits for another.
                 StreamsConfig.MAX_TASK_IDLE_MS_CONFIG, -1L));
+        settings.putIfAbsent(StreamsConfig.NUM_STANDBY_REPLICAS_CONFIG, STANDBY_REPLICAS);
+        settings.putIfAbsent(StreamsConfig.PROBING_REBALANCE_INTERVAL_MS_CONFIG, PROBING_INTERVAL_MILLIS);
         configureConsumer(settings, config);
         configureProducer(settings, config.topics().maxRequestBytes());
         settings.put(
@@ -85,6 +95,7 @@ final class StreamsSettings {
     }
 
     private static void configureConsumer(Properties settings, TailraceConfig config) {
+        KafkaTimeouts.addGroupMember(settings);
         settings.put(StreamsConfig.consumerPrefix(ConsumerConfig.ISOLATION_LEVEL_CONFIG), "read_committed");
         // Main consumer only: Tailrace commits the initial offsets, and a lost offset must not be reset silently.
         settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG), "none");
@@ -98,8 +109,8 @@ final class StreamsSettings {
     private static void configureProducer(Properties settings, int maxRequestBytes) {
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.ACKS_CONFIG), "all");
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.BATCH_SIZE_CONFIG), BATCH_BYTES);
-        settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_BLOCK_MS_CONFIG), MAX_BLOCK_MILLIS);
-        settings.put(StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), DELIVERY_TIMEOUT_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_BLOCK_MS_CONFIG), WRITE_TIMEOUT_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), WRITE_TIMEOUT_MILLIS);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG), REQUEST_TIMEOUT_MILLIS);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), maxRequestBytes);
         settings.put(

@@ -2,6 +2,7 @@ package io.tailrace.router.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -58,6 +59,35 @@ class StreamsSettingsTest {
                     .isNotEmpty()
                     .containsOnly(RouterTestDriver.START);
         }
+    }
+
+    /** Kafka's defaults are 30 s for a request, 45 s for a session and five minutes for a join. */
+    @Test
+    void everyClientHasTailracesTimeouts() {
+        StreamsConfig streams = new StreamsConfig(StreamsSettings.of(config));
+        Map<String, Object> consumer = streams.getMainConsumerConfigs("group", "any", 1);
+
+        assertThat(consumer)
+                .containsEntry("session.timeout.ms", "10000")
+                .containsEntry("heartbeat.interval.ms", "500")
+                .containsEntry("max.poll.interval.ms", "60000");
+        assertThat(List.of(
+                        consumer,
+                        streams.getRestoreConsumerConfigs("any"),
+                        streams.getProducerConfigs("any"),
+                        streams.getAdminConfigs("any")))
+                .allSatisfy(
+                        client -> assertThat(client.get("request.timeout.ms")).hasToString("10000"));
+    }
+
+    @Test
+    void userOverridesSessionAndStandbys() {
+        KafkaConfig kafka =
+                new KafkaConfig("nowhere:9092", Map.of("session.timeout.ms", "45000", "num.standby.replicas", "0"));
+
+        assertThat(new StreamsConfig(StreamsSettings.of(config.with(kafka))).getMainConsumerConfigs("group", "any", 1))
+                .containsEntry("session.timeout.ms", "45000")
+                .containsEntry("num.standby.replicas", 0);
     }
 
     @Test
