@@ -41,7 +41,8 @@ services:
     stop_grace_period: 30s
 
   kafka:
-    image: apache/kafka:4.3.1
+    # Brokers since 4.3 can lose rows when they restart: see docs/run/outages.md.
+    image: apache/kafka:4.2.2
     environment:
       KAFKA_HEAP_OPTS: -Xms512m -Xmx512m
       KAFKA_NODE_ID: "1"

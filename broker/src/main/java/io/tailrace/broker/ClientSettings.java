@@ -65,7 +65,7 @@ public final class ClientSettings {
         }
         properties.putIfAbsent(
                 AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, Long.toString(Math.min(5_000, callTimeout.toMillis())));
-        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles());
+        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles(), kafka.markerBugWarning());
     }
 
     private static Map<String, Object> common(KafkaConfig kafka) {

@@ -40,6 +40,23 @@ final class ListenerProbe {
                 .findFirst();
     }
 
+    /** Whether one of the first bootstrap servers has an open port. Sends nothing. */
+    static boolean acceptsConnections(KafkaConfig kafka) {
+        return addresses(kafka.bootstrapServers())
+                .filter(ListenerProbe::isAddress)
+                .limit(MAX_SERVERS)
+                .anyMatch(ListenerProbe::isOpen);
+    }
+
+    private static boolean isOpen(String address) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(Utils.getHost(address), Utils.getPort(address)), TIMEOUT_MILLIS);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     private static Stream<String> addresses(String servers) {
         return Stream.of(servers.split(",", -1)).map(String::strip).filter(address -> !address.isEmpty());
     }

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.GroupOffsetInitializer;
 import io.tailrace.broker.KafkaPropertiesValidator;
+import io.tailrace.broker.MarkerBugCheck;
 import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicGeneration;
@@ -207,6 +208,7 @@ public final class CommandExecutor implements Part {
                 admin, config.kafka().bootstrapServers(), config.topics().autoCreate());
         new PartitionCountCheck(admin, config)
                 .ensureTopics(provisioner, catalog.executorTopics(config.subscriptionNames()), List.of());
+        MarkerBugCheck.logOnce(admin, config.kafka());
         new GroupOffsetInitializer(admin, config, ExecutorConsumer.commandGroup(config))
                 .withTransactional(ExecutorConsumer.isTransactional(config))
                 .ensureOffsets(ExecutorConsumer.commandTopics(config));

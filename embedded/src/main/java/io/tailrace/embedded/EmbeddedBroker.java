@@ -36,10 +36,12 @@ public final class EmbeddedBroker extends EmbeddedServer {
     private static final int JOINING_NODE = 2;
     private static final String CLIENT_LISTENER = "PLAINTEXT";
     private static final String CONTROLLER_LISTENER = "CONTROLLER";
+    private static final String RACK = "broker.rack";
     private static final int START_TIMEOUT_SECONDS = 60;
     private static final int STOP_TIMEOUT_SECONDS = 15;
 
     private final int advertisedPort;
+    private final boolean hasMarkerFix;
     /** The node that runs the controller; null if this node does. */
     private final @Nullable EmbeddedBroker controllerNode;
 
@@ -49,6 +51,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
     private EmbeddedBroker(Builder builder) {
         super("Kafka", "tailrace-broker-", builder);
         this.advertisedPort = builder.advertisedPort;
+        this.hasMarkerFix = builder.hasMarkerFix;
         this.controllerNode = builder.controllerNode;
     }
 
@@ -60,10 +63,12 @@ public final class EmbeddedBroker extends EmbeddedServer {
     /** Not thread-safe. */
     public static final class Builder extends Options<Builder> {
         private int advertisedPort;
+        private boolean hasMarkerFix = true;
         private @Nullable EmbeddedBroker controllerNode;
 
         private Builder() {
             settings.put("auto.create.topics.enable", "false");
+            settings.put(RACK, TransactionMarkerFix.RACK);
             settings.put("default.replication.factor", "1");
             settings.put("min.insync.replicas", "1");
             settings.put("num.partitions", "1");
@@ -102,6 +107,13 @@ public final class EmbeddedBroker extends EmbeddedServer {
         /** Joins a running broker's cluster as a second node without a controller. The first node must not be restarted. */
         public Builder joining(EmbeddedBroker running) {
             this.controllerNode = running;
+            return this;
+        }
+
+        /** Leaves out the workaround for KAFKA-20734, to test how a released broker drops transaction markers. */
+        public Builder withoutMarkerFix() {
+            this.hasMarkerFix = false;
+            settings.remove(RACK, TransactionMarkerFix.RACK);
             return this;
         }
 
@@ -180,7 +192,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
      * thread, while the starting thread waits forever. Kafka's exit procedure is global, so brokers start one at a
      * time.
      */
-    private static KafkaRaftServer startWithoutExit(KafkaConfig config) {
+    private KafkaRaftServer startWithoutExit(KafkaConfig config) {
         synchronized (EmbeddedBroker.class) {
             CompletableFuture<KafkaRaftServer> outcome = new CompletableFuture<>();
             Exit.Procedure failStartup = (status, message) -> {
@@ -212,11 +224,13 @@ public final class EmbeddedBroker extends EmbeddedServer {
     }
 
     /** Shuts the broker down again if the outcome has already failed when startup finishes. */
-    private static void startup(KafkaConfig config, CompletableFuture<KafkaRaftServer> outcome) {
+    private void startup(KafkaConfig config, CompletableFuture<KafkaRaftServer> outcome) {
         KafkaRaftServer starting = null;
         try {
             starting = new KafkaRaftServer(config, Time.SYSTEM);
-            TransactionMarkerFix.applyDuring(starting, outcome);
+            if (hasMarkerFix) {
+                TransactionMarkerFix.applyDuring(starting, outcome);
+            }
             starting.startup();
             if (outcome.complete(starting)) {
                 return;

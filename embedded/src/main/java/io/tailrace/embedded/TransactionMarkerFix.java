@@ -15,12 +15,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Works around KAFKA-20734 in the embedded broker. Kafka 4.3 takes a partition without a leader for a deleted one and
- * skips its transaction marker, which blocks committed reads for good. Every stop and crash of a single broker passes
+ * skips its transaction marker, which blocks, loses or doubles records. Every stop and crash of a single broker passes
  * through that state, and no setting avoids it.
  */
 final class TransactionMarkerFix {
 
     private static final Logger LOG = LoggerFactory.getLogger(TransactionMarkerFix.class);
+
+    /** The {@code broker.rack} by which Tailrace's parts, in any process, see that they need not warn about the bug. */
+    static final String RACK = "tailrace-marker-fix";
 
     private TransactionMarkerFix() {}
 

@@ -80,7 +80,7 @@ public interface KafkaServer extends AutoCloseable {
         @SuppressWarnings("resource") // closed by Container.close()
         static Container launch() {
             KafkaContainer container = new KafkaContainer(
-                            DockerImageName.parse(System.getProperty(IMAGE_PROPERTY, "apache/kafka:4.3.1"))
+                            DockerImageName.parse(System.getProperty(IMAGE_PROPERTY, "apache/kafka:4.2.2"))
                                     .asCompatibleSubstituteFor("apache/kafka"))
                     .withEnv("KAFKA_AUTO_CREATE_TOPICS_ENABLE", "false")
                     .withEnv("KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR", "1")

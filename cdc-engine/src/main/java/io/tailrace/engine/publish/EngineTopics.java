@@ -2,6 +2,7 @@ package io.tailrace.engine.publish;
 
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.MarkerBugCheck;
 import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicProvisioner;
@@ -55,6 +56,7 @@ public record EngineTopics(TailraceConfig config) {
             TopicProvisioner provisioner = provisioner(admin, create);
             new PartitionCountCheck(admin, config)
                     .ensureTopics(provisioner, catalog().engineTopics(), List.of());
+            MarkerBugCheck.logOnce(admin, config.kafka());
             return ids(provisioner::awaitTopicIds);
         }
     }
@@ -118,7 +120,9 @@ public record EngineTopics(TailraceConfig config) {
                         config.kafka(),
                         config.namespace().engineTransactionalId(config.slot()),
                         config.topics().maxMessageBytes()),
-                positions());
+                positions(),
+                new DroppedMarkers(
+                        config.kafka(), config.topicNames(), config.topics().partitions()));
     }
 
     private Admin admin() {

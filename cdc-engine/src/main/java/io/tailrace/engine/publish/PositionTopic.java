@@ -35,8 +35,11 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
     /** Exceeds the producers' transaction timeout, because another slot's engine may have died with an open transaction. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(90);
 
-    /** @param writer the transactional id of an external producer, or empty */
-    record StoredPosition(WalPosition position, String writer) {}
+    /**
+     * @param writer the transactional id of an external producer, or empty
+     * @param timestampMs of the record
+     */
+    record StoredPosition(WalPosition position, String writer, long timestampMs) {}
 
     /**
      * Reads the last committed position. Call it after {@code initTransactions()}; until then the previous lease holder
@@ -59,7 +62,9 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
                 refuseRaisedCount(live.get().headers());
             }
             return Optional.of(new StoredPosition(
-                    position, header(live.get().headers(), WRITER_HEADER).orElse("")));
+                    position,
+                    header(live.get().headers(), WRITER_HEADER).orElse(""),
+                    live.get().timestampMs()));
         } catch (IllegalArgumentException e) {
             StartRefused refused = new StartRefused("The position of slot %s at offset %d of %s cannot be read: %s"
                     .formatted(slot, live.get().offset(), topic, text));

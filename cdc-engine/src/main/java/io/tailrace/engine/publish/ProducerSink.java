@@ -1,13 +1,16 @@
 package io.tailrace.engine.publish;
 
+import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 
 /** The engine's own transactional Kafka producer. Compression is off unless configured. */
 final class ProducerSink implements RecordSink {
@@ -16,6 +19,7 @@ final class ProducerSink implements RecordSink {
     private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
     private final KafkaProducer<byte[], byte[]> producer;
+    private final String transactionalId;
     private boolean open;
 
     /**
@@ -44,7 +48,12 @@ final class ProducerSink implements RecordSink {
         settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 30_000);
         settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 30_000);
+        this.transactionalId = transactionalId;
         this.producer = KafkaClients.producer(settings);
+    }
+
+    String transactionalId() {
+        return transactionalId;
     }
 
     void initTransactions() {
@@ -62,6 +71,18 @@ final class ProducerSink implements RecordSink {
         ensureTransaction();
         producer.commitTransaction();
         open = false;
+    }
+
+    /**
+     * Has an abort marker written to each partition, by aborting an empty record there. Nothing can be written
+     * afterwards.
+     */
+    void abortIn(List<TopicPartition> partitions) {
+        ensureTransaction();
+        for (TopicPartition each : partitions) {
+            AdminCalls.await(producer.send(new ProducerRecord<>(each.topic(), each.partition(), null, new byte[0])));
+        }
+        producer.abortTransaction();
     }
 
     private void ensureTransaction() {

@@ -31,13 +31,15 @@ public final class RawProducer implements AutoCloseable {
 
     private final ProducerSink own;
     private final PositionTopic positions;
+    private final DroppedMarkers droppedMarkers;
     private volatile @Nullable RecordSink external;
     private String externalId = "";
     private RecordSink sink;
 
-    RawProducer(ProducerSink own, PositionTopic positions) {
+    RawProducer(ProducerSink own, PositionTopic positions, DroppedMarkers droppedMarkers) {
         this.own = Objects.requireNonNull(own);
         this.positions = Objects.requireNonNull(positions);
+        this.droppedMarkers = droppedMarkers;
         this.sink = own;
     }
 
@@ -66,8 +68,14 @@ public final class RawProducer implements AutoCloseable {
     /**
      * Fences another external producer that wrote the last position, and returns the position that is then final. Call
      * it after {@link #initTransactions}.
+     *
+     * @throws org.apache.kafka.common.KafkaException also if an earlier transaction {@linkplain DroppedMarkers hangs}
      */
     public Optional<WalPosition> takeOverPosition(EngineTopics.TopicIds ids) {
+        droppedMarkers.resolve(
+                own,
+                externalId.isEmpty() ? List.of(own.transactionalId()) : List.of(own.transactionalId(), externalId),
+                () -> positions.readLast(ids).map(StoredPosition::timestampMs));
         Optional<StoredPosition> last = positions.readLast(ids);
         String writer = last.map(StoredPosition::writer).orElse("");
         if (writer.equals(externalId)) {

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.debezium.WalChange;
@@ -156,8 +158,10 @@ class BatchPublisherTest {
             KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
             this.positions = new PositionTopic(
                     kafka, stack.createTopic("positions", 1, Map.of("cleanup.policy", "compact")), "slot", 1);
-            this.producer =
-                    new RawProducer(new ProducerSink(kafka, stack.namespace() + ".publisher", 1 << 20), positions);
+            this.producer = new RawProducer(
+                    new ProducerSink(kafka, stack.namespace() + ".publisher", 1 << 20),
+                    positions,
+                    new DroppedMarkers(kafka, new Topics(new Namespace(stack.namespace())), 1));
             producer.initTransactions();
             this.publisher = new BatchPublisher(
                     new ChangeMapper(new CaptureSettings(

@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs;
 
 import io.tailrace.broker.KafkaPropertiesValidator;
+import io.tailrace.broker.MarkerBugCheck;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -35,7 +36,7 @@ public final class ConfigVerbs extends Verb.Group {
     @Command(
             name = "check",
             description =
-                    "Report the configuration problems that would prevent a start on this machine. Opens no connections, and "
+                    "Report the configuration problems that would prevent a start on this machine. Connects only to ask Kafka for its version, and "
                             + "does not test ports or libraries that a handler loads later.",
             footer = {"  tailrace config check --config tailrace.yml"})
     static final class CheckVerb extends Verb.WithOutput {
@@ -49,7 +50,7 @@ public final class ConfigVerbs extends Verb.Group {
         @Option(
                 names = "--file-only",
                 description =
-                        "Skip certificates, state directory and handler jars, to check a file for another machine.")
+                        "Skip certificates, state directory, handler jars and Kafka, to check a file for another machine.")
         private boolean fileOnly;
 
         @Override
@@ -66,6 +67,9 @@ public final class ConfigVerbs extends Verb.Group {
                 loadedConfig
                         .eachSource()
                         .forEach(source -> ceSourceWarning(source).ifPresent(warnings::add));
+                if (!fileOnly) {
+                    MarkerBugCheck.report(loadedConfig.kafka()).ifPresent(warnings::add);
+                }
                 warnings.forEach(warning -> err().println("warning: " + warning));
                 if (output.isJson()) {
                     output.printJson(List.of());

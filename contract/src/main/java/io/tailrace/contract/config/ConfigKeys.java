@@ -75,6 +75,11 @@ final class ConfigKeys {
 
     static final ConfigKey<String> BOOTSTRAP_SERVERS =
             required("kafka.bootstrap-servers", ValueType.COMMA_SEPARATED, "Brokers, as `host:port`.");
+    static final ConfigKey<Boolean> MARKER_BUG_WARNING = key(
+            "kafka.marker-bug-warning",
+            ValueType.BOOLEAN,
+            true,
+            "Warns that brokers since 4.3 can lose rows (KAFKA-20734). Turn it off for patched brokers.");
     static final ConfigKey<String> KAFKA_PROPERTIES =
             key("kafka.properties.*", ValueType.TEXT, "", "Kafka client properties. Never printed.");
 

@@ -97,7 +97,8 @@ public final class ConfigReader {
         Value<String> servers = section.build(
                 ConfigKeys.BOOTSTRAP_SERVERS,
                 () -> AddressParser.parseBrokers(section.get(ConfigKeys.BOOTSTRAP_SERVERS), properties));
-        return section.build(() -> new KafkaConfig(servers.get(), properties, child.fileBackedValues()));
+        return section.build(() -> new KafkaConfig(
+                servers.get(), properties, child.fileBackedValues(), section.get(ConfigKeys.MARKER_BUG_WARNING)));
     }
 
     private static Value<TopicsConfig> readTopics(ConfigSection section) {

@@ -10,13 +10,23 @@ import java.util.Objects;
  * @param bootstrapServers comma-separated {@code host:port}
  * @param properties passed to every client; values may be secret and are never printed
  * @param fromFiles the properties whose values are read from files
+ * @param markerBugWarning whether to warn about brokers that can drop transaction markers
  */
-public record KafkaConfig(String bootstrapServers, Map<String, String> properties, Map<String, Secret> fromFiles) {
+public record KafkaConfig(
+        String bootstrapServers,
+        Map<String, String> properties,
+        Map<String, Secret> fromFiles,
+        boolean markerBugWarning) {
 
     public KafkaConfig {
         Objects.requireNonNull(bootstrapServers, "bootstrapServers");
         properties = Map.copyOf(properties);
         fromFiles = Map.copyOf(fromFiles);
+    }
+
+    /** Creates settings that warn about brokers with the marker bug. */
+    public KafkaConfig(String bootstrapServers, Map<String, String> properties, Map<String, Secret> fromFiles) {
+        this(bootstrapServers, properties, fromFiles, true);
     }
 
     /** Creates settings without file-backed properties. */

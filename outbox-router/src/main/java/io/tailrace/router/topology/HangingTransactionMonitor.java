@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.MarkerBugCheck;
 import io.tailrace.broker.PeriodicTask;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicSpec;
@@ -22,8 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports a Kafka transaction that outlives every timeout in one of Tailrace's topics. It blocks all committed reads,
- * and no client gets an error. Brokers 4.3.0 to 4.4.0 leave one if a partition has no leader during a commit
- * (KAFKA-20734).
+ * and no client gets an error. Brokers since 4.3.0 leave one if a partition has no leader when a transaction ends
+ * (KAFKA-20734). It may have been committed or aborted. If its producer writes to the partition again, that
+ * transaction decides for both and nothing stays open, so silence here does not show that no row was lost or doubled.
  */
 public final class HangingTransactionMonitor {
 
@@ -43,8 +45,9 @@ public final class HangingTransactionMonitor {
         this.config = config;
     }
 
-    /** Starts the checks. The caller closes the task, and then the client. */
+    /** Warns about brokers with the bug, and starts the checks. The caller closes the task, and then the client. */
     public PeriodicTask start(Admin admin) {
+        MarkerBugCheck.logOnce(admin, config.kafka());
         Duration interval = INTERVAL.plus(config.router().commitInterval());
         return new PeriodicTask("hanging transactions", interval, interval, () -> check(admin));
     }
@@ -67,8 +70,8 @@ public final class HangingTransactionMonitor {
         Optional<String> found = hanging.stream()
                 .findFirst()
                 .map(first ->
-                        ("a hanging Kafka transaction blocks %s and %s other partitions. It may be committed, so aborting it"
-                                        + " can lose rows: see 'Hanging transactions' in docs/run/outages.md")
+                        ("a hanging Kafka transaction blocks %s and %s other partitions. Aborting it can lose rows, and"
+                                        + " writing on can double them: see 'Hanging transactions' in docs/run/outages.md")
                                 .formatted(first, hanging.size() - 1));
         if (found.isPresent() && problem.isEmpty()) {
             LOG.error("Rows are not delivered: {}; partitions={}", found.get(), hanging);
