@@ -7,6 +7,7 @@ import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
@@ -14,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import kafka.server.KafkaConfig;
 import kafka.server.KafkaRaftServer;
@@ -45,6 +48,9 @@ public final class EmbeddedBroker extends EmbeddedServer {
     /** The node that runs the controller; null if this node does. */
     private final @Nullable EmbeddedBroker controllerNode;
 
+    /** Null unless this node is one of several controllers. */
+    private final @Nullable Quorum quorum;
+
     private int controllerPort;
     private @Nullable KafkaRaftServer server;
 
@@ -53,6 +59,22 @@ public final class EmbeddedBroker extends EmbeddedServer {
         this.advertisedPort = builder.advertisedPort;
         this.hasMarkerFix = builder.hasMarkerFix;
         this.controllerNode = builder.controllerNode;
+        this.quorum = builder.quorum;
+    }
+
+    /**
+     * A node's place in a cluster whose nodes are all brokers and controllers.
+     *
+     * @param node counts from 1
+     * @param controllerPorts of all nodes, in the order of their ids
+     */
+    public record Quorum(String clusterId, int node, List<Integer> controllerPorts) {
+
+        private String voters() {
+            return IntStream.range(0, controllerPorts.size())
+                    .mapToObj(i -> (i + 1) + "@127.0.0.1:" + controllerPorts.get(i))
+                    .collect(Collectors.joining(","));
+        }
     }
 
     /** Defaults: a free port, a temporary data directory, stopped at the latest when the JVM exits. */
@@ -65,6 +87,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         private int advertisedPort;
         private boolean hasMarkerFix = true;
         private @Nullable EmbeddedBroker controllerNode;
+        private @Nullable Quorum quorum;
 
         private Builder() {
             settings.put("auto.create.topics.enable", "false");
@@ -114,6 +137,13 @@ public final class EmbeddedBroker extends EmbeddedServer {
         public Builder withoutMarkerFix() {
             this.hasMarkerFix = false;
             settings.remove(RACK, TransactionMarkerFix.RACK);
+            return this;
+        }
+
+        /** Makes this one of three or more nodes, with Kafka's default timeouts and replication of its own topics. */
+        public Builder memberOf(Quorum value) {
+            this.quorum = value;
+            settings.keySet().removeIf(name -> name.endsWith(".ms") || name.matches(".*(replication.factor|min.isr)"));
             return this;
         }
 
@@ -176,7 +206,11 @@ public final class EmbeddedBroker extends EmbeddedServer {
     void startServer() {
 
         try {
-            controllerPort = controllerNode == null ? LocalPorts.findFree() : controllerNode.controllerPort;
+            if (quorum != null) {
+                controllerPort = quorum.controllerPorts().get(quorum.node() - 1);
+            } else {
+                controllerPort = controllerNode == null ? LocalPorts.findFree() : controllerNode.controllerPort;
+            }
             server = startWithoutExit(new KafkaConfig(configuration(), false));
         } catch (RuntimeException e) {
             throw new EmbeddedStartException(
@@ -248,7 +282,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         String clientListener = CLIENT_LISTENER + "://127.0.0.1:" + port;
         all.put("process.roles", controllerNode == null ? "broker,controller" : "broker");
         all.put("node.id", Integer.toString(node()));
-        all.put("controller.quorum.voters", NODE + "@127.0.0.1:" + controllerPort);
+        all.put("controller.quorum.voters", quorum == null ? NODE + "@127.0.0.1:" + controllerPort : quorum.voters());
         all.put(
                 "listeners",
                 controllerNode == null
@@ -275,7 +309,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         try {
             new Formatter()
                     .setPrintStream(new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8))
-                    .setClusterId(controllerNode == null ? Uuid.randomUuid().toString() : controllerNode.clusterId())
+                    .setClusterId(initialClusterId())
                     .setNodeId(node())
                     .setControllerListenerName(CONTROLLER_LISTENER)
                     .setMetadataLogDirectory(data.toString())
@@ -288,7 +322,17 @@ public final class EmbeddedBroker extends EmbeddedServer {
         }
     }
 
+    private String initialClusterId() throws IOException {
+        if (quorum != null) {
+            return quorum.clusterId();
+        }
+        return controllerNode == null ? Uuid.randomUuid().toString() : controllerNode.clusterId();
+    }
+
     private int node() {
+        if (quorum != null) {
+            return quorum.node();
+        }
         return controllerNode == null ? NODE : JOINING_NODE;
     }
 

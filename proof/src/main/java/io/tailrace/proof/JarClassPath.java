@@ -12,12 +12,12 @@ import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
 
 /** Converts this JVM's class path to jars for child JVMs, because class data sharing works only with jars. */
-final class JarClassPath {
+public final class JarClassPath {
 
     private JarClassPath() {}
 
     /** Packs each directory of the class path into a jar in {@code directory}, and returns the resulting class path. */
-    static String build(Path directory) {
+    public static String build(Path directory) {
         List<String> entries = new ArrayList<>();
         try {
             for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {

@@ -29,6 +29,12 @@ public final class ProofResult {
         put("killsByPoint", killsByPoint);
     }
 
+    /** For a test without kill points. */
+    public ProofResult(long seed) {
+        killsByPoint = Map.of();
+        put("seed", seed);
+    }
+
     public void put(String key, Object value) {
         json.put(key, value);
     }

@@ -33,6 +33,7 @@ import picocli.CommandLine.TypeConversionException;
             ProveVerbs.ProveEngine.class,
             ProveVerbs.ProveRouter.class,
             ProveVerbs.ProveCommands.class,
+            ProveClusterVerb.class,
             ProveVerbs.ProveSetups.class
         })
 @SuppressWarnings("NullAway.Init") // by picocli

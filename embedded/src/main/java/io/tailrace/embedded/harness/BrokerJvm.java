@@ -13,7 +13,7 @@ import org.apache.kafka.common.utils.internals.Exit;
 /** An embedded broker in a child JVM. After a kill it restarts on the same port and data. Not thread-safe. */
 public class BrokerJvm implements AutoCloseable {
 
-    private static final String UP = "broker is up on port ";
+    static final String UP = "broker is up on port ";
 
     private final Path data;
     private final Map<String, String> settings;
@@ -80,6 +80,11 @@ public class BrokerJvm implements AutoCloseable {
             String[] setting = arguments[i].split("=", 2);
             builder.setting(setting[0], setting[1]);
         }
+        serve(builder);
+    }
+
+    /** Runs a broker until standard input ends. */
+    static void serve(EmbeddedBroker.Builder builder) throws IOException {
         EmbeddedBroker broker = builder.start();
         // The start disables Kafka's exit. A broker with a JVM of its own must end at a fatal fault, such as a full
         // disk.

@@ -1,0 +1,4 @@
+@NullMarked
+package io.tailrace.proof.cluster;
+
+import org.jspecify.annotations.NullMarked;
