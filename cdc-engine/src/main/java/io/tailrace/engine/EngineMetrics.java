@@ -40,6 +40,7 @@ public final class EngineMetrics {
     private final List<Counter> restarts;
     private final List<Counter> skipped;
     private final List<Counter> omitted;
+    private final List<Counter> refused;
     private final DistributionSummary batchSize;
     private final Timer batchDuration;
     private final Timer commitToRaw;
@@ -63,6 +64,7 @@ public final class EngineMetrics {
         omitted = counters(
                 "payloads.omitted",
                 "Rows too large for Kafka, which were sent without their payload and become dead letters");
+        refused = counters("messages.refused", "WAL messages without a valid signature");
         batchSize = DistributionSummary.builder(PREFIX + "batch.size")
                 .description("Rows per Kafka transaction")
                 .baseUnit("rows")
@@ -175,6 +177,10 @@ public final class EngineMetrics {
 
     void recordStartupStep(StartupStep step, Duration duration) {
         Objects.requireNonNull(startSteps.get(step)).record(duration);
+    }
+
+    void recordRefusedMessage() {
+        refused.forEach(Counter::increment);
     }
 
     void recordRestart() {

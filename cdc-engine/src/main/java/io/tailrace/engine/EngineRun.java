@@ -7,6 +7,7 @@ import io.tailrace.engine.debezium.CommittedOffsetStore;
 import io.tailrace.engine.debezium.DebeziumSettings;
 import io.tailrace.engine.debezium.WalStream;
 import io.tailrace.engine.mapping.ChangeMapper;
+import io.tailrace.engine.mapping.MessageSignatures;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.PreflightCheck.GapKind;
@@ -268,7 +269,10 @@ final class EngineRun {
 
     private void startStream(RawProducer rawProducer, WalPosition from, int maxRecordBytes, SourceState facts) {
         BatchPublisher batchPublisher = new BatchPublisher(
-                new ChangeMapper(CaptureSettingsFactory.of(config, from.epoch(), maxRecordBytes), source.movedTables()),
+                new ChangeMapper(
+                        CaptureSettingsFactory.of(config, from.epoch(), maxRecordBytes),
+                        source.movedTables(),
+                        new MessageSignatures(source.messageKeys(), metrics::recordRefusedMessage)),
                 new ResumeCursor(from),
                 rawProducer,
                 progress,

@@ -169,6 +169,7 @@ class MessageModeTest {
     @Test
     void malformedMessagesBecomeDeadLettersWithoutStalling(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
+        stack.execute("UPDATE tailrace.message_key SET unsigned_until = 'infinity'");
         String id = "0198c0de-0000-7000-8000-000000000001";
         Map<String, String> contents = new LinkedHashMap<>();
         contents.put("", "the message cannot be read: it does not begin with 'v'");

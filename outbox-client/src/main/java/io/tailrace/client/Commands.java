@@ -150,11 +150,19 @@ public final class Commands {
             batch.add(command.name(), command.maxAttempts(), command.content(), time.next(), command.dedup());
         }
         RowBatch.BatchSql sql = commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
-        List<ScheduleResult> results = batch.write(
-                connection,
-                sql,
-                origins.current(),
-                row -> new ScheduleResult(row.getObject(1, UUID.class), row.getString(2)));
+        List<ScheduleResult> results;
+        try {
+            results = batch.write(
+                    connection,
+                    sql,
+                    origins.current(),
+                    row -> new ScheduleResult(row.getObject(1, UUID.class), row.getString(2)));
+        } catch (SQLException e) {
+            // An id that exists has one SQLSTATE, whether a unique index or an exclusion constraint guards it.
+            boolean idExists = "23505".equals(e.getSQLState())
+                    && String.valueOf(e.getMessage()).contains("tailrace_command_id");
+            throw idExists ? new SQLException(e.getMessage(), "23P01", e) : e;
+        }
         Iterator<Command> command = commands.iterator();
         for (ScheduleResult result : results) {
             Command.Dedup dedup = command.next().dedup();

@@ -46,7 +46,7 @@ public final class Inbox {
      * @return whether the work ran, or why it did not
      * @throws IllegalStateException if the connection is in autocommit mode
      * @throws SQLException with SQLSTATE 23505 or 40001 if another transaction handled the event after this transaction
-     *     took its snapshot
+     *     took its snapshot, or 42501 if the name belongs to an executor's subscription or to another role
      */
     public <E extends Exception> InboxOutcome once(
             Connection connection, String subscription, UUID eventId, Work<E> work) throws SQLException, E {

@@ -5,7 +5,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 
-/** Warns if PUBLIC may call {@code pg_logical_emit_message}, which lets any role forge events and command changes. */
+/**
+ * Warns if PUBLIC may call {@code pg_logical_emit_message} and unsigned messages are accepted, which lets any role forge
+ * events and command changes.
+ */
 final class EmitPrivilegeCheck {
 
     /** Looks the function up by name, because its signatures differ between PostgreSQL versions. Parameter: the schema. */
@@ -21,12 +24,16 @@ final class EmitPrivilegeCheck {
     private EmitPrivilegeCheck() {}
 
     static Optional<String> notice(Connection connection, TableNames tables) throws SQLException {
+        if (!UnsignedMessages.areAccepted(connection, tables)) {
+            return Optional.empty();
+        }
         return SchemaJdbc.first(
                 connection,
                 PUBLIC_EMIT_FUNCTIONS,
                 row ->
-                        ("PUBLIC may call pg_logical_emit_message, so every role that can connect can write events and change "
-                                        + "commands as any user and tenant. To prevent this, run as a superuser in this database: REVOKE EXECUTE ON"
+                        ("unsigned messages are accepted and PUBLIC may call pg_logical_emit_message, so every role that can connect can write events and change "
+                                        + "commands as any user and tenant. If no application calls that function itself, run tailrace db migrate"
+                                        + " --unsigned-messages refuse. Otherwise run as a superuser in this database: REVOKE EXECUTE ON"
                                         + " FUNCTION %1$s FROM PUBLIC; GRANT EXECUTE ON FUNCTION %1$s TO %2$s; also grant it to any separate roles "
                                         + "of the engine, executors and operators")
                                 .formatted(row.getString(1), row.getString(2)),

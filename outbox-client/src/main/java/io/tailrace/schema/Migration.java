@@ -26,7 +26,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 2;
+    static final int REVISION = 3;
 
     static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
 
@@ -51,8 +51,12 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(12, "reruns", Scope.INBOX),
             versioned(12, "limits", Scope.ALL, "dated_event"),
             versioned(13, "probe_order", Scope.ALL),
+            versioned(14, "inbox_owner", Scope.INBOX, "inbox_owner"),
+            versioned(14, "command_keys", Scope.ALL),
+            versioned(14, "message_key", Scope.ALL, "message_key"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
+            repeatable("messages", Scope.ALL),
             repeatable("command_claims", Scope.ALL),
             repeatable("external_claims", Scope.ALL),
             repeatable("commands", Scope.ALL),

@@ -164,11 +164,51 @@ public final class Schema {
     }
 
     /**
-     * Returns a warning if PUBLIC may write WAL messages, which is PostgreSQL's default. That privilege lets any role
-     * publish events and change commands as any user. Read-only.
+     * Returns a warning if unsigned messages are accepted and PUBLIC may write WAL messages, which is PostgreSQL's default.
+     * Any role can then publish events and change commands as any user. Read-only.
      */
     public static Optional<String> messageNotice(Connection connection, TableNames tables) throws SQLException {
         return EmitPrivilegeCheck.notice(connection, tables);
+    }
+
+    /**
+     * Makes the engine accept WAL messages that an application writes with {@code pg_logical_emit_message}, from any role
+     * that may call it. The schema must be migrated.
+     *
+     * @return false if they were already accepted
+     */
+    public static boolean acceptUnsignedMessages(Connection connection, TableNames tables) throws SQLException {
+        return UnsignedMessages.accept(connection, tables);
+    }
+
+    /**
+     * Makes the engine refuse WAL messages that Tailrace's functions did not write, if they commit after this call. Waits
+     * up to three minutes for the transactions that are open. The schema must be migrated.
+     *
+     * @param connection as for {@link #migrate}
+     * @param progress receives lines that name those transactions
+     * @return false if they were already refused
+     */
+    public static boolean refuseUnsignedMessages(Connection connection, TableNames tables, Consumer<String> progress)
+            throws SQLException {
+        return UnsignedMessages.refuse(connection, tables, progress);
+    }
+
+    /**
+     * Gives the command table of an upgraded installation the keys of a new one, while it is in use. Earlier releases
+     * keep running, but their {@link #migrate} and {@link #differences} reject the new keys. The schema must be migrated.
+     *
+     * @param connection as for {@link #migrate}
+     * @return false if the table already has these keys
+     */
+    public static boolean rebuildCommandKeys(Connection connection, TableNames tables, Consumer<String> progress)
+            throws SQLException {
+        return CommandKeys.rebuild(connection, tables, progress);
+    }
+
+    /** Returns advice if {@link #rebuildCommandKeys} has work to do. Read-only. */
+    public static Optional<String> commandKeysNotice(Connection connection, TableNames tables) throws SQLException {
+        return CommandKeys.notice(connection, tables);
     }
 
     /** Reads the source row; empty until a migration has written it. The {@code source} table must exist. */

@@ -32,9 +32,9 @@ final class SchemaComparison {
     }
 
     static List<Difference> compare(TableNames tables, SchemaShape expected, SchemaShape actual) {
-        SchemaComparison comparison = new SchemaComparison(tables, expected, actual);
+        SchemaComparison comparison = new SchemaComparison(tables, expected, actual.withCurrentKeys());
         expected.definitions().forEach(comparison::checkExpected);
-        actual.definitions().forEach(comparison::checkAdditional);
+        comparison.actual.definitions().forEach(comparison::checkAdditional);
         return List.copyOf(comparison.differences);
     }
 

@@ -97,6 +97,11 @@ final class SchemaShape {
                 .toList();
     }
 
+    /** Returns a copy in which the former keys of the command table count as the current ones. */
+    SchemaShape withCurrentKeys() {
+        return new SchemaShape(CommandKeys.asRebuilt(definitions));
+    }
+
     /** Returns a copy with only the given relations and no functions. */
     SchemaShape restrictTo(List<String> relations) {
         Map<Element, String> kept = new TreeMap<>(definitions);

@@ -38,6 +38,7 @@ final class SqlTemplate {
                 .with("outbox_text", literal(tables.qualified(tables.outbox())))
                 .with("command_text", literal(tables.qualified(tables.internalCommand())))
                 .with("delivery_text", literal(tables.qualified("delivery")))
+                .with("source_text", literal(tables.qualified(TableNames.SOURCE)))
                 .with("outbox_columns", String.join(", ", CapturedColumns.OUTBOX))
                 .with("command_columns", String.join(", ", CapturedColumns.COMMAND));
     }

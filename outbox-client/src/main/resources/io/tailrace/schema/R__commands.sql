@@ -3,7 +3,7 @@
 -- Tells the router about a change, with a transactional WAL message that is ordered with the inserts.
 CREATE OR REPLACE FUNCTION ${schema}.emit_control(act text, command ${command}) RETURNS void
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT pg_logical_emit_message(true, 'tailrace.control', json_build_object(
+    SELECT ${schema}.write_control(json_build_object(
         'schema', ${schema_text}::text, -- Every engine on this database receives the message.
         'act', act,
         'id', command.id,
@@ -11,7 +11,7 @@ CREATE OR REPLACE FUNCTION ${schema}.emit_control(act text, command ${command}) 
         'key', command.ordering_key,
         'turn', command.turn,
         'place', command.place,
-        'runAt', ${schema}.millis(coalesce(command.not_before, command.run_at)))::text);
+        'runAt', ${schema}.millis(coalesce(command.not_before, command.run_at))));
 $sql$;
 
 -- Whether this transaction runs the command. Any role can write the setting, so it counts only for roles that may update the table.
@@ -200,6 +200,22 @@ BEGIN
 END
 $sql$;
 
+-- The id of the pending command with a dedup_key. Repeats the expression of the unique index, which is md5 in an upgraded
+-- installation until its keys are rebuilt.
+CREATE OR REPLACE FUNCTION ${schema}.pending_command(p_key text) RETURNS uuid
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    IF EXISTS (SELECT FROM pg_index i
+            WHERE i.indrelid = ${command_text}::regclass AND pg_get_expr(i.indexprs, i.indrelid) LIKE '%md5%dedup_key%') THEN
+        RETURN (SELECT c.id FROM ${command} c WHERE md5(c.dedup_key) = md5(p_key) AND c.status = 'PENDING' AND c.dedup_key IS NOT NULL);
+    END IF;
+    RETURN (SELECT c.id FROM ${command} c
+        WHERE sha256(decode(replace(c.dedup_key, chr(92), repeat(chr(92), 2)), 'escape'))
+                = sha256(decode(replace(p_key, chr(92), repeat(chr(92), 2)), 'escape'))
+            AND c.status = 'PENDING' AND c.dedup_key IS NOT NULL);
+END
+$sql$;
+
 -- Inserts a command (SCHEDULED). If another is pending under the dedup_key, the outcome is:
 --   REJECTED, IGNORED  with the pending id; that command does not start before the caller's transaction ends
 --   REPLACED           the pending command was cancelled
@@ -220,6 +236,7 @@ DECLARE
     patience timestamptz := clock_timestamp() + interval '500 milliseconds';
     pending uuid;
     replaced boolean := false;
+    misses integer := 0;
 BEGIN
     -- With both NULL it is a plain INSERT, so one statement can schedule commands with and without a dedup_key in order.
     IF schedule_command.dedup_key IS NULL AND on_duplicate IS NOT NULL OR on_duplicate NOT IN ('reject', 'ignore', 'replace') THEN
@@ -227,7 +244,8 @@ BEGIN
             'schedule_command: dedup_key is required, and on_duplicate must be reject, ignore or replace';
     END IF;
     LOOP
-        -- Waits for a concurrent insert of the same dedup_key, which wins if it commits.
+        -- Waits for a concurrent insert of the same dedup_key, which wins if it commits. Names no index, because they differ
+        -- between installations.
         INSERT INTO ${command} (id, command_name, ordering_key, payload, payload_binary, content_type, headers, run_at,
                 dedup_key, max_attempts, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
             VALUES (wanted, schedule_command.command_name, schedule_command.ordering_key, schedule_command.payload,
@@ -235,15 +253,21 @@ BEGIN
                 coalesce(schedule_command.run_at, now()), schedule_command.dedup_key, schedule_command.max_attempts,
                 schedule_command.tenant_id, schedule_command.user_id, schedule_command.user_roles,
                 schedule_command.correlation_id, schedule_command.causation_id, schedule_command.traceparent)
-            ON CONFLICT (md5(dedup_key)) WHERE status = 'PENDING' AND dedup_key IS NOT NULL DO NOTHING;
+            ON CONFLICT DO NOTHING;
         IF FOUND THEN
             outcome := CASE WHEN replaced THEN 'REPLACED' ELSE 'SCHEDULED' END;
             scheduled := wanted;
             RETURN;
         END IF;
-        SELECT c.id INTO pending FROM ${command} c
-            WHERE md5(c.dedup_key) = md5(schedule_command.dedup_key) AND c.status = 'PENDING' AND c.dedup_key IS NOT NULL;
-        IF NOT FOUND THEN
+        pending := ${schema}.pending_command(schedule_command.dedup_key);
+        IF pending IS NULL THEN
+            misses := misses + 1;
+            IF EXISTS (SELECT FROM ${command} c WHERE c.id = wanted) THEN
+                RAISE exclusion_violation USING MESSAGE = format('schedule_command: a command with the id %s exists', wanted);
+            ELSIF misses = 1000 THEN
+                RAISE unique_violation USING MESSAGE = 'schedule_command: a unique index that is not Tailrace''s rejects the command',
+                    HINT = 'Run tailrace db check.';
+            END IF;
             CONTINUE; -- The conflicting command has just finished.
         ELSIF ${schema}.is_run_here(pending) THEN
             -- This transaction holds the row's lock.

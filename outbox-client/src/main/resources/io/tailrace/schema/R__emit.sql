@@ -1,7 +1,7 @@
 -- Events without a row: transactional WAL messages. They cannot be queried or published again.
 
 -- Writes one event and returns its id. Accepts the same values as the outbox table.
--- SECURITY DEFINER, so that pg_logical_emit_message can be revoked from PUBLIC.
+-- SECURITY DEFINER, because it signs the message, and so that pg_logical_emit_message can be revoked from PUBLIC.
 --
 -- The message is "v1 <lengths>;<values>", in UTF-8 except for a binary payload. Lengths are in bytes and separated by commas, with
 -- '-' for null. The values follow without separators: schema, id, event_name, event_version, ordering_key, content_type, headers,
@@ -79,9 +79,9 @@ BEGIN
     END IF;
     -- An assignment is cheaper than PERFORM, which runs a query.
     IF payload_binary IS NULL THEN
-        lsn := pg_logical_emit_message(true, 'tailrace.outbox', concat(head, payload));
+        lsn := ${schema}.write_message('tailrace.outbox', convert_to(concat(head, payload), 'UTF8'));
     ELSE
-        lsn := pg_logical_emit_message(true, 'tailrace.outbox', convert_to(head, 'UTF8') || payload_binary);
+        lsn := ${schema}.write_message('tailrace.outbox', convert_to(head, 'UTF8') || payload_binary);
     END IF;
     RETURN made;
 END

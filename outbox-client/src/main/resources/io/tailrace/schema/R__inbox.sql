@@ -20,6 +20,26 @@ CREATE OR REPLACE FUNCTION ${schema}.is_delivered_here(p_subscription text, p_id
         AND has_table_privilege(coalesce(nullif(current_setting('role'), 'none'), session_user)::name, ${delivery_text}, 'UPDATE');
 $sql$;
 
+-- Fails if the name is reserved for others. Checks the session's role, as is_delivered_here does.
+CREATE OR REPLACE FUNCTION ${schema}.require_inbox_access(p_subscription text) RETURNS void
+    LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    caller name := coalesce(nullif(current_setting('role'), 'none'), session_user);
+BEGIN
+    IF has_table_privilege(caller, ${delivery_text}, 'UPDATE') THEN
+        RETURN;
+    END IF;
+    -- Null if the name is not reserved.
+    IF NOT (SELECT bool_or(coalesce(pg_has_role(caller, (SELECT r.oid FROM pg_roles r WHERE r.rolname = o.role_name), 'USAGE'), false))
+            FROM ${schema}.inbox_owner o WHERE o.subscription = p_subscription) THEN
+        RAISE insufficient_privilege USING
+            MESSAGE = format('permission denied for subscription %s: its inbox belongs to an executor or another role', p_subscription),
+            HINT = format('Choose another name. To share this one, run as the owner: INSERT INTO %I.inbox_owner VALUES (%L, %L)',
+                ${schema_text}, p_subscription, caller);
+    END IF;
+END
+$sql$;
+
 -- Locks an event until the transaction ends, and returns:
 --   RUN      not handled yet, or claimed by the executor in this transaction
 --   DONE     already handled
@@ -32,6 +52,7 @@ CREATE OR REPLACE FUNCTION ${schema}.begin_delivery(subscription text, event_id 
 DECLARE
     found_status text;
 BEGIN
+    PERFORM ${schema}.require_inbox_access(begin_delivery.subscription);
     IF NOT pg_try_advisory_xact_lock(${schema}.lock_key(begin_delivery.subscription, begin_delivery.event_id)) THEN
         RETURN 'RUNNING';
     END IF;
@@ -53,6 +74,7 @@ CREATE OR REPLACE FUNCTION ${schema}.complete_delivery(subscription text, event_
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 #variable_conflict use_column
 BEGIN
+    PERFORM ${schema}.require_inbox_access(complete_delivery.subscription);
     IF ${schema}.is_delivered_here(complete_delivery.subscription, complete_delivery.event_id) THEN
         UPDATE ${schema}.delivery d SET status = 'COMPLETED', completed_at = clock_timestamp(), not_before = NULL, hold = NULL
             WHERE d.subscription = complete_delivery.subscription AND d.event_id = complete_delivery.event_id AND d.status = 'PENDING';
@@ -62,5 +84,19 @@ BEGIN
     END IF;
     INSERT INTO ${schema}.delivery (subscription, event_id, status, completed_at)
         VALUES (complete_delivery.subscription, complete_delivery.event_id, 'COMPLETED', clock_timestamp());
+END
+$sql$;
+
+-- If an administrator runs the upgrade, the owner of the functions must still be able to use the table.
+DO $sql$
+DECLARE
+    change text;
+BEGIN
+    FOR change IN SELECT pg_catalog.format('ALTER TABLE %s OWNER TO %s', c.oid::regclass, f.proowner::regrole)
+            FROM pg_catalog.pg_proc f JOIN pg_catalog.pg_class c ON c.relnamespace = f.pronamespace AND c.relowner <> f.proowner
+            WHERE f.oid = pg_catalog.format('%I.lock_key(text, uuid)', ${schema_text})::regprocedure AND c.relname = 'inbox_owner'
+    LOOP
+        EXECUTE change;
+    END LOOP;
 END
 $sql$;

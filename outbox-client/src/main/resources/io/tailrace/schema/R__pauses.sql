@@ -1,6 +1,7 @@
 -- Paused command and event names. A name is paused while it has a row in the pause table; '*' pauses a whole subscription.
 -- A worker writes the name into a row's "hold" column. wake_held later wakes rows whose name is no longer in the table.
 -- So a stamp and a resume may commit in either order, and a crash between them strands no row.
+-- An operator may pause a pattern such as 'billing.*'. Workers match it, and write the pattern into "hold" in place of the name.
 -- Commands use the subscription 'commands'.
 
 -- The paused names, and whether a circuit breaker's probe is due.
@@ -147,7 +148,7 @@ DECLARE
 BEGIN
     UPDATE ${schema}.delivery t SET turn = t.turn + 1, not_before = clock_timestamp(), hold = NULL
         WHERE t.subscription = p_subscription AND t.event_id = p_id RETURNING t.* INTO d;
-    PERFORM pg_logical_emit_message(true, 'tailrace.control', json_build_object(
+    PERFORM ${schema}.write_control(json_build_object(
         'schema', ${schema_text}::text,
         'act', 'run-event-now',
         'subscription', d.subscription,
@@ -156,7 +157,7 @@ BEGIN
         'key', d.ordering_key,
         'turn', d.turn,
         'place', d.place,
-        'runAt', ${schema}.delivery_millis(d.not_before))::text);
+        'runAt', ${schema}.delivery_millis(d.not_before)));
 END
 $sql$;
 
@@ -191,7 +192,8 @@ END
 $sql$;
 
 -- The same for events. Skips those stamped in the last two seconds: if the executor's reply reached the router after the wake-up,
--- the event would keep waiting.
+-- the event would keep waiting. Also reserves the subscription's name in the inbox, because executors of every release call this
+-- each second for the subscriptions that they run.
 -- Index: (subscription, hold, place).
 CREATE OR REPLACE FUNCTION ${schema}.wake_held_events(p_subscription text, p_limit integer) RETURNS integer
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
@@ -202,6 +204,9 @@ DECLARE
 BEGIN
     IF NOT pg_try_advisory_xact_lock(${schema}.lock_key('tailrace', 'wake-held-' || p_subscription, ${schema_text}::text)) THEN
         RETURN 0;
+    END IF;
+    IF NOT EXISTS (SELECT FROM ${schema}.inbox_owner o WHERE o.subscription = p_subscription AND o.role_name = '') THEN
+        INSERT INTO ${schema}.inbox_owner (subscription) VALUES (p_subscription) ON CONFLICT DO NOTHING;
     END IF;
     SELECT min(d.hold) INTO held FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold IS NOT NULL;
     WHILE held IS NOT NULL AND woken < p_limit LOOP

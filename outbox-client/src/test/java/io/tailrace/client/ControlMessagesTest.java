@@ -179,7 +179,9 @@ class ControlMessagesTest {
                 if (type == 'I') {
                     slotChanges.add("insert");
                 } else if (type == 'M') {
-                    slotChanges.add(decodeMessage(data));
+                    if (!new String(data.array(), StandardCharsets.ISO_8859_1).startsWith("tailrace.signature", 10)) {
+                        slotChanges.add(decodeMessage(data));
+                    }
                 } else {
                     assertThat((char) type).isIn('B', 'C', 'R', 'Y');
                 }

@@ -204,6 +204,9 @@ class OutboxMessagesTest {
                     for (byte c = data.get(); c != 0; c = data.get()) {
                         prefix.append((char) c);
                     }
+                    if (prefix.toString().equals("tailrace.signature")) {
+                        continue;
+                    }
                     assertThat(prefix).hasToString("tailrace.outbox");
                     byte[] content = new byte[data.getInt()];
                     data.get(content);

@@ -78,7 +78,8 @@ class RowBatchTest {
             // A message of pgoutput starts with 'M', its flags and its LSN.
             assertHalvesEqual(rows(connection, """
                     SELECT substr(c.data, 11) FROM tailrace.source s, pg_logical_slot_peek_binary_changes(s.slot::name, NULL, NULL,
-                        'proto_version', '1', 'publication_names', s.publication, 'messages', 'true') c WHERE substr(c.data, 1, 1) = 'M'"""));
+                        'proto_version', '1', 'publication_names', s.publication, 'messages', 'true') c WHERE substr(c.data, 1, 1) = 'M'
+                        AND substr(c.data, 11, 18) <> 'tailrace.signature'"""));
 
             connection.setAutoCommit(true);
             assertThat(CLIENT.outbox().publishAll(connection, List.of())).isEmpty();

@@ -42,6 +42,8 @@ class InputLimitsTest {
     void warnsAboutPublicEmitPrivilegeUntilRevoked(Stack stack) throws Exception {
         SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect()) {
+            assertThat(Schema.messageNotice(connection, TableNames.DEFAULT)).isEmpty();
+            Schema.acceptUnsignedMessages(connection, TableNames.DEFAULT);
             String notice = Schema.messageNotice(connection, TableNames.DEFAULT).orElseThrow();
             SchemaJdbc.run(connection, notice.substring(notice.indexOf("REVOKE"), notice.lastIndexOf(';')));
             assertThat(Schema.messageNotice(connection, TableNames.DEFAULT)).isEmpty();

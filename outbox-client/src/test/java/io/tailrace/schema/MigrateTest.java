@@ -52,8 +52,12 @@ class MigrateTest {
                         "applied V012 reruns",
                         "applied V012 limits",
                         "applied V013 probe_order",
+                        "applied V014 inbox_owner",
+                        "applied V014 command_keys",
+                        "applied V014 message_key",
                         "applied R inbox",
                         "applied R delivery_claims",
+                        "applied R messages",
                         "applied R command_claims",
                         "applied R external_claims",
                         "applied R commands",
@@ -199,7 +203,7 @@ class MigrateTest {
 
         assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack, TableNames.DEFAULT, Scope.INBOX))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("did not create (delivery)");
+                .hasMessageContaining("did not create (delivery, inbox_owner)");
     }
 
     @Test
@@ -224,9 +228,7 @@ class MigrateTest {
             entry(
                     "ALTER TABLE tailrace.outbox ADD PRIMARY KEY (id)",
                     "constraint PRIMARY KEY (id) is present, expected absent"),
-            entry(
-                    "ALTER TABLE tailrace.internal_command DROP CONSTRAINT internal_command_id_excl",
-                    "constraint EXCLUDE USING hash (id WITH =) is absent"),
+            entry("DROP INDEX tailrace.tailrace_command_id", "unique index btree (id) is absent"),
             entry(
                     "DROP INDEX tailrace.outbox_id_idx",
                     "index btree (id) is absent, expected valid. Fix: CREATE INDEX ON \"tailrace\".\"outbox\" USING btree (id)"),
@@ -361,6 +363,7 @@ class MigrateTest {
                             "applied V009 deliveries_by_id",
                             "applied V011 delivery_guard",
                             "applied V012 reruns",
+                            "applied V014 inbox_owner",
                             "applied R inbox",
                             "applied R delivery_claims");
         }

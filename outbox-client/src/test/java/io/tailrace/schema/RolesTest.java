@@ -23,7 +23,7 @@ class RolesTest {
     /** Maps the first cell of a table row to statements that are either all allowed or all denied. */
     private static final Map<String, List<String>> ACTIONS = Map.ofEntries(
             Map.entry(
-                    "Publish events and change commands through `pg_logical_emit_message`, before the REVOKE",
+                    "Write unsigned messages with `pg_logical_emit_message`, before the REVOKE",
                     List.of("SELECT pg_logical_emit_message(true, 'tailrace.outbox', 'x')")),
             Map.entry(
                     "Publish events with any id, name, key, user and tenant",
@@ -48,7 +48,22 @@ class RolesTest {
                             "SELECT tailrace.requeue_command(:id)",
                             "SELECT tailrace.skip_command(:id)")),
             Map.entry(
-                    "Mark any event as handled, for any subscription",
+                    "Read the key that signs messages",
+                    List.of("SELECT FROM tailrace.message_signing WHERE key IS NOT NULL")),
+            Map.entry(
+                    "Sign a message of its own making",
+                    List.of(
+                            "SELECT tailrace.write_message('tailrace.outbox', 'x')",
+                            "SELECT tailrace.write_control('{}')",
+                            "UPDATE tailrace.message_key SET unsigned_until = 'infinity'")),
+            Map.entry(
+                    "Mark an event as handled for an executor's subscription",
+                    List.of(
+                            "SELECT tailrace.begin_delivery('shipping', :id)",
+                            "SELECT tailrace.complete_delivery('shipping', :id)",
+                            "DELETE FROM tailrace.inbox_owner")),
+            Map.entry(
+                    "Mark any event as handled, under a name that is not reserved",
                     List.of("SELECT tailrace.complete_delivery('billing', :id)")),
             Map.entry(
                     "Mark a command as completed",
@@ -105,6 +120,8 @@ class RolesTest {
                     "GRANT SELECT, UPDATE ON tailrace.source TO " + engine,
                     "INSERT INTO tailrace.internal_command (id, command_name, dedup_key) VALUES (" + ID
                             + ", 'a', 'invoice')");
+            stack.execute("SELECT tailrace.wake_held('shipping', 1)");
+            Schema.acceptUnsignedMessages(connection, TableNames.DEFAULT);
             String notice = Schema.messageNotice(connection, TableNames.DEFAULT).orElseThrow();
             connection.setAutoCommit(false);
             check(connection, roles, lines.get(0));
@@ -131,7 +148,7 @@ class RolesTest {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SET LOCAL SESSION AUTHORIZATION " + role);
             boolean isQuery = statement.execute(sql.replace(":id", ID));
-            return !isQuery || statement.getResultSet().next() ? "yes" : "allowed, without effect";
+            return !isQuery || statement.getResultSet().next() ? "yes" : "no rows";
         } catch (SQLException e) {
             return "42501".equals(e.getSQLState()) ? "no" : e.toString();
         } finally {

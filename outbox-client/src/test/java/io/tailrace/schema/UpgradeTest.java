@@ -93,6 +93,7 @@ class UpgradeTest {
             SchemaJdbc.run(connection, """
                     SELECT tailrace.await_callers(gen_random_uuid()), tailrace.complete_delivery('a', gen_random_uuid());
                     SELECT tailrace.cancel_command(scheduled) FROM tailrace.schedule_command('a', 'd');
+                    SELECT tailrace.emit_control('wake', NULL), tailrace.emit('a.b'), tailrace.wake_held('a', 1);
                     INSERT INTO tailrace.outbox (event_name, occurred_at) VALUES ('a.b', '2001-01-01')""");
         } finally {
             stack.execute(
@@ -105,6 +106,16 @@ class UpgradeTest {
         return SchemaTestDatabase.rows(connection, SqlTemplate.readResource("dump.sql")).stream()
                 .map(line -> partitioned ? line.replace(" NOT VALID", "") : line)
                 .toList();
+    }
+
+    /** Installs release 0.1.0 with its publication, slot and source row, as an installation in use has them. */
+    static void installReleaseInUse(Connection connection, Ownership ownership) throws Exception {
+        installRelease(connection, Scope.ALL, FIRST_RELEASE);
+        for (String file : List.of("publication", "slot", "source")) {
+            SchemaJdbc.run(
+                    connection,
+                    SqlTemplate.of(TableNames.DEFAULT).with(ownership).fill(readReleasedFile(FIRST_RELEASE, file)));
+        }
     }
 
     private static void installRelease(Connection connection, Scope scope, int version) throws Exception {

@@ -14,4 +14,8 @@ UNION ALL
 SELECT concat_ws(' ', proowner, coalesce(proacl, acldefault('f', proowner)), pg_get_functiondef(oid))
     FROM pg_proc WHERE pronamespace = 'tailrace'::regnamespace
 UNION ALL
-SELECT concat_ws(' ', version, description, checksum) FROM tailrace.schema_version
+SELECT concat_ws(' ', version, description, checksum) FROM tailrace.schema_version WHERE NOT starts_with(description, 'R__')
+UNION ALL
+-- A repeatable file has a row for each revision that changed it. The last one is in force.
+(SELECT DISTINCT ON (description) concat_ws(' ', description, checksum) FROM tailrace.schema_version
+    WHERE starts_with(description, 'R__') ORDER BY description, version DESC)

@@ -44,7 +44,7 @@ final class CaptureWarnings {
             nonTransactionalLogged = true;
             LOG.warn(
                     "Ignored a non-transactional tailrace.outbox message, because its writer may have rolled back. Call "
-                            + "tailrace.emit(…), or pg_logical_emit_message with transactional set to true. slot={}",
+                            + "tailrace.emit(…) instead. slot={}",
                     slot);
         }
     }

@@ -7,6 +7,7 @@ import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.debezium.WalChange;
 import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.mapping.MappedChange.ChangeType;
+import io.tailrace.engine.source.MessageKeys;
 import io.tailrace.engine.source.MovedTables;
 import io.tailrace.engine.source.SourceDatabase;
 import java.nio.charset.StandardCharsets;
@@ -37,6 +38,7 @@ public final class ChangeMapper {
     private final MessageMapper messageMapper;
     private final MovedRowMapper movedRowMapper;
     private final CaptureWarnings warnings;
+    private final MessageSignatures signatures;
     private final Pattern heartbeat;
     /** The mapper for each column list; empty for a table that is not captured. */
     private final IdentityHashMap<ColumnLayout, Optional<TableRowMapper>> rowMappers = new IdentityHashMap<>();
@@ -53,12 +55,18 @@ public final class ChangeMapper {
         this(settings, id -> Optional.empty());
     }
 
+    /** Creates a mapper for changes that the engine makes itself, whose messages have no signature. */
     public ChangeMapper(CaptureSettings settings, MovedTables movedTables) {
+        this(settings, movedTables, new MessageSignatures(MessageKeys.NONE, () -> {}));
+    }
+
+    public ChangeMapper(CaptureSettings settings, MovedTables movedTables, MessageSignatures signatures) {
+        this.signatures = signatures;
         this.movedRowMapper = new MovedRowMapper(settings, movedTables);
         this.settings = Objects.requireNonNull(settings);
         this.warnings = new CaptureWarnings(settings.slot(), settings.mode());
-        this.controlMapper = new ControlMapper(settings, warnings);
-        this.messageMapper = new MessageMapper(settings);
+        this.controlMapper = new ControlMapper(settings, warnings, signatures);
+        this.messageMapper = new MessageMapper(settings, warnings, signatures);
         // A heartbeat of release 0.1.0 has only the slot.
         this.heartbeat = Pattern.compile(Pattern.quote(settings.slot()) + "(?: ([0-9]{1,18}))?");
     }
@@ -113,8 +121,12 @@ public final class ChangeMapper {
         return switch (prefix) {
             case OUTBOX_PREFIX -> mapEvent(location, bytes);
             case CONTROL_PREFIX -> {
-                Optional<CapturedRecord> record = controlMapper.map(bytes, ceTime(location), xid(location));
+                Optional<CapturedRecord> record = controlMapper.map(bytes, location, ceTime(location), xid(location));
                 yield new MappedChange(location, record.isPresent() ? ChangeType.CONTROL : ChangeType.OTHER, record);
+            }
+            case MessageSignatures.PREFIX -> {
+                signatures.expect(bytes);
+                yield new MappedChange(location, ChangeType.OTHER, Optional.empty());
             }
             case SourceDatabase.HEARTBEAT_PREFIX -> mapHeartbeat(location, bytes);
             default -> new MappedChange(location, ChangeType.OTHER, Optional.empty());
@@ -133,11 +145,7 @@ public final class ChangeMapper {
 
     private MappedChange mapEvent(WalLocation location, byte[] content) {
         Optional<CapturedRecord> record = messageMapper.map(content, location, ceTime(location), xid(location));
-        if (record.isEmpty()) {
-            return new MappedChange(location, ChangeType.OTHER, record);
-        }
-        warnings.checkMode(OutboxMode.MESSAGE);
-        return new MappedChange(location, ChangeType.ROW, record);
+        return new MappedChange(location, record.isPresent() ? ChangeType.ROW : ChangeType.OTHER, record);
     }
 
     private Bytes ceTime(WalLocation location) {

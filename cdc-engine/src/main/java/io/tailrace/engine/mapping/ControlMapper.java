@@ -11,6 +11,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.engine.debezium.WalLocation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -21,10 +22,10 @@ import java.util.Set;
  * Maps a control message from the WAL, such as the cancellation of a command, to a raw record. The SQL functions write
  * these messages for actions on commands and inbox rows.
  *
- * <p>Any login role can write a WAL message. A message that the functions cannot have written is dropped, because its
- * values would reach the executors' SQL statements.
+ * <p>Any login role can write a WAL message. A message that the functions did not sign, or cannot have written, is
+ * dropped, because its values would reach the executors' SQL statements.
  */
-record ControlMapper(CaptureSettings settings, CaptureWarnings warnings) {
+record ControlMapper(CaptureSettings settings, CaptureWarnings warnings, MessageSignatures signatures) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -38,19 +39,21 @@ record ControlMapper(CaptureSettings settings, CaptureWarnings warnings) {
     /** Longer names cannot be routed, so they are truncated for display. */
     private static final int MAX_NAME_BYTES = 1024;
 
-    /** Returns empty if the message is invalid or belongs to another schema. */
-    Optional<CapturedRecord> map(byte[] content, Bytes ceTime, Bytes xid) {
+    /** Returns empty if the message is refused, invalid or belongs to another schema. */
+    Optional<CapturedRecord> map(byte[] content, WalLocation location, Bytes ceTime, Bytes xid) {
         JsonNode json;
         try {
             json = readScalarFields(content);
         } catch (IOException e) {
-            warnings.warnInvalidControl("the content is not JSON");
+            if (signatures.admits(ChangeMapper.CONTROL_PREFIX, content, location)) {
+                warnings.warnInvalidControl("the content is not JSON");
+            }
             return Optional.empty();
         }
         boolean otherSchema = text(json, "schema")
                 .filter(schema -> !schema.equals(settings.tables().schema()))
                 .isPresent();
-        if (otherSchema) {
+        if (otherSchema || !signatures.admits(ChangeMapper.CONTROL_PREFIX, content, location)) {
             return Optional.empty();
         }
         String problem = validate(json);

@@ -2,6 +2,7 @@ package io.tailrace.engine.mapping;
 
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.debezium.WalLocation;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maps an event that was written as a WAL message to a raw record, after validating it as the outbox table's
- * constraints would. An invalid message becomes a dead letter. One without a readable schema does so in every engine of
+ * constraints would. An invalid or refused message becomes a dead letter. One without a readable schema does so in every engine of
  * the database, with an id derived from its LSN.
  */
 final class MessageMapper {
@@ -25,6 +26,9 @@ final class MessageMapper {
     static final int MAX_KEY_LENGTH = 512;
 
     private static final int UUID_LENGTH = 36;
+
+    private static final String UNSIGNED = "the message is not signed, so emit did not write it; to allow"
+            + " pg_logical_emit_message, run tailrace db migrate --unsigned-messages accept";
 
     /** The length of names is checked by the router. */
     private static final List<Map.Entry<String, Integer>> MAX_LENGTHS = List.of(
@@ -46,8 +50,12 @@ final class MessageMapper {
     private final String slot;
     private final byte[] schema;
     private final TableRowMapper rowMapper;
+    private final CaptureWarnings warnings;
+    private final MessageSignatures signatures;
 
-    MessageMapper(CaptureSettings settings) {
+    MessageMapper(CaptureSettings settings, CaptureWarnings warnings, MessageSignatures signatures) {
+        this.warnings = warnings;
+        this.signatures = signatures;
         this.slot = settings.slot();
         this.schema = settings.tables().schema().getBytes(StandardCharsets.UTF_8);
         this.rowMapper = new TableRowMapper(settings, RecordKind.EVENT, COLUMNS);
@@ -60,10 +68,16 @@ final class MessageMapper {
             return Optional.empty();
         }
         RowValidation problem = new RowValidation();
-        @Nullable Object[] row = message.values();
-        if (!message.problem().isEmpty()) {
-            problem.addError("the message cannot be read: " + message.problem());
-            // The dead letter carries the whole message as its payload.
+        var row = message.values();
+        boolean admitted = signatures.admits(ChangeMapper.OUTBOX_PREFIX, content, location);
+        if (admitted) {
+            warnings.checkMode(OutboxMode.MESSAGE);
+        }
+        if (!admitted || !message.problem().isEmpty()) {
+            problem.addError(
+                    message.problem().isEmpty() ? UNSIGNED : "the message cannot be read: " + message.problem());
+            // The dead letter carries the whole message as its payload. Without its id and key, it affects no other
+            // event.
             row = new Object[row.length];
             row[COLUMNS.indexOf("payload_binary")] = content;
         }

@@ -70,6 +70,10 @@ public final class SourceDatabase {
         return MovedTables.in(connections, preflight.tables());
     }
 
+    public MessageKeys messageKeys() {
+        return MessageKeys.in(connections, preflight.tables());
+    }
+
     /** Returns the preflight problems that can be found without the position. */
     public List<PreflightCheck.Problem> problems() throws SQLException {
         return preflight.problems(readState());

@@ -9,7 +9,6 @@ import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.postgres.ConnectFailure;
@@ -66,8 +65,12 @@ public final class DbVerbs extends Verb.Group {
         @Mixin
         private final InstallOptions schema = new InstallOptions();
 
+        @Mixin
+        private final SchemaSteps steps = new SchemaSteps();
+
         @Override
         public Integer call() throws SQLException {
+            steps.requireWithin(schema.scope());
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
             PrintWriter out = out();
             int exitCode = ExitCodes.OK;
@@ -114,13 +117,16 @@ public final class DbVerbs extends Verb.Group {
                     out.println(
                             prefix + "made the outbox a partitioned table, by occurred_at, with a DEFAULT partition");
                 }
-                if (!report.changed() && !partitioned) {
+                List<String> stepped =
+                        steps.run(connection, singleSource.source().tables(), line -> err.println(prefix + line));
+                stepped.forEach(line -> out.println(prefix + line));
+                if (!report.changed() && !partitioned && stepped.isEmpty()) {
                     out.println(prefix + "the database is up to date");
                 }
                 report.notes().forEach(note -> err.println("note: " + prefix + note));
-                if (schema.scope() == Scope.ALL && singleSource.outbox().mode() == OutboxMode.TABLE) {
-                    Schema.messageNotice(connection, singleSource.source().tables())
-                            .ifPresent(note -> err.println("note: " + prefix + note));
+                if (schema.scope() == Scope.ALL) {
+                    SchemaSteps.notices(connection, singleSource.source().tables())
+                            .forEach(note -> err.println("note: " + prefix + note));
                 }
                 started = schema.scope() == Scope.ALL
                         && Schema.source(connection, singleSource.source().tables())
@@ -189,10 +195,8 @@ public final class DbVerbs extends Verb.Group {
                 if (differences.isEmpty() && schema.scope() == Scope.ALL) {
                     Schema.notices(connection, loadedConfig.source().tables())
                             .forEach(notice -> err().println("Notice: " + notice));
-                    if (loadedConfig.outbox().mode() == OutboxMode.TABLE) {
-                        Schema.messageNotice(connection, loadedConfig.source().tables())
-                                .ifPresent(notice -> err().println("Notice: " + notice));
-                    }
+                    SchemaSteps.notices(connection, loadedConfig.source().tables())
+                            .forEach(notice -> err().println("Notice: " + notice));
                 }
                 if (differences.isEmpty()) {
                     differences = new GrantCheck(

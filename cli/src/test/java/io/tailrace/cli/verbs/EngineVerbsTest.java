@@ -43,7 +43,13 @@ class EngineVerbsTest {
                         stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers()));
         CliResult migrated = runVerb(config, "db", "migrate", "--grant-insert-to", "postgres");
         assertThat(migrated.exitCode()).isZero();
-        assertThat(migrated.err()).contains("REVOKE EXECUTE ON FUNCTION pg_logical_emit_message(");
+        assertThat(migrated.err()).doesNotContain("pg_logical_emit_message", "--rebuild-command-keys");
+        assertThat(runVerb(config, "db", "migrate", "--unsigned-messages", "accept")
+                        .err())
+                .contains("REVOKE EXECUTE ON FUNCTION pg_logical_emit_message(");
+        assertThat(runVerb(config, "db", "migrate", "--unsigned-messages", "refuse", "--rebuild-command-keys")
+                        .out())
+                .contains("unsigned messages are refused from now on");
         captureOneRow(stack, config);
         assertThat(runVerb(config, "engine", "check").exitCode()).isZero();
         assertThat(runVerb(config, "db", "migrate").exitCode()).isZero();

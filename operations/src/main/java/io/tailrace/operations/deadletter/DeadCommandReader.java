@@ -25,11 +25,15 @@ final class DeadCommandReader {
                 WHEN c.status <> 'DEAD' THEN c.status
                 WHEN c.xmax IN (SELECT l.transactionid FROM pg_locks l WHERE l.transactionid IS NOT NULL AND l.granted)
                     THEN 'DEAD_AND_TAKEN'
-                WHEN EXISTS (SELECT FROM %1$s p WHERE md5(p.dedup_key) = md5(c.dedup_key)
+                WHEN EXISTS (SELECT FROM %1$s p WHERE %2$s = %3$s
                         AND p.status = 'PENDING' AND p.dedup_key IS NOT NULL)
                     THEN 'DEAD_AND_FOLLOWED'
                 ELSE 'DEAD' END
             FROM %1$s c WHERE c.id = ANY (?)""";
+
+    /** An upgraded installation indexes the dedup_key with md5 until its keys are rebuilt. */
+    private static final String HAS_MD5_INDEX =
+            "SELECT true FROM pg_index WHERE indrelid = ?::regclass AND pg_get_expr(indexprs, indrelid) LIKE '%md5%dedup_key%'";
 
     /**
      * A row that succeeded on its first run has no place. It counts as newer if it completed after the dead row failed,
@@ -47,13 +51,12 @@ final class DeadCommandReader {
     private static final String QUERY_CANCELED = "57014";
 
     private final OperatorDatabase database;
-    private final String statuses;
+    private final String table;
     private final String newer;
 
     DeadCommandReader(SourceConfig source) {
         this.database = new OperatorDatabase(source);
-        String table = source.tables().qualified(source.tables().internalCommand());
-        this.statuses = SELECT_STATUSES.formatted(table);
+        this.table = source.tables().qualified(source.tables().internalCommand());
         this.newer = COUNT_NEWER.formatted(table);
     }
 
@@ -66,9 +69,17 @@ final class DeadCommandReader {
         }
         return database.read("reading commands", connection -> {
             Array idArray = connection.createArrayOf("uuid", ids);
+            boolean md5 = Sql.isTrue(connection, HAS_MD5_INDEX, table);
+            String statuses = SELECT_STATUSES.formatted(table, indexedKey("p", md5), indexedKey("c", md5));
             return Sql.map(
                     connection, statuses, UUID.class, row -> CommandRowStatus.valueOf(row.getString(2)), idArray);
         });
+    }
+
+    private static String indexedKey(String row, boolean md5) {
+        return md5
+                ? "md5(" + row + ".dedup_key)"
+                : "sha256(decode(replace(" + row + ".dedup_key, chr(92), repeat(chr(92), 2)), 'escape'))";
     }
 
     /** Counts the newer completed rows of each row's key, by row id. Rows without a key are omitted. */

@@ -34,12 +34,14 @@ final class SimulatedDatabase {
         "CREATE OR REPLACE FUNCTION tailrace.new_id() RETURNS uuid LANGUAGE sql VOLATILE RETURN md5(nextval('sim.ids')::text)::uuid",
         "CREATE UNLOGGED TABLE sim.log (seq bigserial, xid bigint DEFAULT txid_current(), kind text, content json)",
         """
-        CREATE FUNCTION sim.pg_logical_emit_message(boolean, text, text) RETURNS pg_lsn LANGUAGE plpgsql VOLATILE AS $$
+        CREATE FUNCTION sim.pg_logical_emit_message(boolean, text, bytea) RETURNS pg_lsn LANGUAGE plpgsql VOLATILE AS $$
         BEGIN
-            INSERT INTO sim.log (kind, content) VALUES ('control', $3::json);
+            INSERT INTO sim.log (kind, content) VALUES ('control', convert_from($3, 'UTF8')::json);
             RETURN '0/0';
         END $$
         """,
+        // Signatures, which the simulation does not need.
+        "CREATE FUNCTION sim.pg_logical_emit_message(boolean, text, text) RETURNS pg_lsn RETURN '0/0'::pg_lsn",
         // The simulation has one thread, so a sleep only advances the clock.
         """
         CREATE FUNCTION sim.pg_sleep(seconds double precision) RETURNS text LANGUAGE sql VOLATILE AS $$

@@ -1,0 +1,115 @@
+package io.tailrace.engine.mapping;
+
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.engine.debezium.WalLocation;
+import io.tailrace.engine.source.MessageKeys;
+import io.tailrace.engine.source.MessageKeys.Policy;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether the SQL function {@code write_message} wrote a WAL message. That function writes the signature as a
+ * message of its own just before. A restart reads a transaction from its beginning, so the two are never parted.
+ *
+ * <p>A message is refused only by a policy that was read after its commit, so a changed key or policy never refuses a
+ * genuine one. Not thread-safe: each run has its own instance.
+ */
+public final class MessageSignatures {
+
+    static final String PREFIX = "tailrace.signature";
+
+    private static final Logger LOG = LoggerFactory.getLogger(MessageSignatures.class);
+
+    /** How long a policy may accept messages before it is read again. */
+    private static final long MAX_POLICY_AGE_MICROS = TimeUnit.SECONDS.toMicros(10);
+
+    private final MessageKeys keys;
+    private final Runnable onRefusal;
+    private final MessageDigest sha256;
+    private @Nullable Policy policy;
+    private byte[] signature = new byte[0];
+    private long lastRefreshMicros;
+    private boolean refusalLogged;
+
+    /** @param onRefusal counts a refused message */
+    public MessageSignatures(MessageKeys keys, Runnable onRefusal) {
+        this.keys = keys;
+        this.onRefusal = onRefusal;
+        try {
+            this.sha256 = MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM must provide SHA-256", e);
+        }
+    }
+
+    /** Keeps a signature for the next message. A stale or forged one is harmless, because it will not match. */
+    void expect(byte[] content) {
+        signature = content;
+    }
+
+    /** Whether the message is genuine or needs no signature. Counts a refusal, and logs the first. */
+    boolean admits(String prefix, byte[] content, WalLocation location) {
+        byte[] sent = signature;
+        signature = new byte[0];
+        Policy known = policyFor(location.commitMicros());
+        if (passes(known, sent, prefix, content, location)) {
+            return true;
+        }
+        if (known.readAt() <= location.commitMicros() && passes(read(), sent, prefix, content, location)) {
+            return true;
+        }
+        onRefusal.run();
+        if (!refusalLogged) {
+            refusalLogged = true;
+            LOG.warn(
+                    "Refused a {} message that Tailrace's SQL functions did not write: xid={}. Such events become dead letters,"
+                            + " and control messages are dropped; further ones are only counted. Find who calls"
+                            + " pg_logical_emit_message. If that is intended, run tailrace db migrate --unsigned-messages accept",
+                    prefix,
+                    location.txId());
+        }
+        return false;
+    }
+
+    private Policy policyFor(long commitMicros) {
+        Policy known = policy;
+        if (known == null) {
+            return read();
+        }
+        if (commitMicros - MAX_POLICY_AGE_MICROS <= Math.max(known.readAt(), lastRefreshMicros)) {
+            return known;
+        }
+        lastRefreshMicros = commitMicros;
+        try {
+            return read();
+        } catch (IllegalStateException e) {
+            // Capture goes on while the server has no connection to spare. A refusal still needs a fresh policy.
+            LOG.debug("Failed to read the key of WAL messages again; keeping the known one", e);
+            return known;
+        }
+    }
+
+    private Policy read() {
+        Policy fresh = keys.read();
+        policy = fresh;
+        return fresh;
+    }
+
+    private boolean passes(Policy required, byte[] sent, String prefix, byte[] content, WalLocation location) {
+        Bytes key = required.key();
+        if (key == null || location.commitMicros() <= required.unsignedUntil()) {
+            return true;
+        }
+        byte[] contentHash = sha256.digest(content);
+        sha256.update(key.array());
+        sha256.update(contentHash);
+        byte[] expected = sha256.digest((prefix + " " + location.txId()).getBytes(StandardCharsets.UTF_8));
+        return MessageDigest.isEqual(HexFormat.of().formatHex(expected).getBytes(StandardCharsets.UTF_8), sent);
+    }
+}

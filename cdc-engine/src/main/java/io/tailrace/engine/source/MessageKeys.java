@@ -1,0 +1,65 @@
+package io.tailrace.engine.source;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the key with which the SQL functions sign WAL messages, and which messages need no signature. */
+@FunctionalInterface
+public interface MessageKeys {
+
+    /** Accepts every message, as befits those that the engine makes itself. */
+    MessageKeys NONE = () -> new Policy(null, Long.MAX_VALUE, Long.MAX_VALUE);
+
+    /**
+     * What the database required at one moment. Times are microseconds since 1970 by the database's clock.
+     *
+     * @param key null if every message is accepted
+     * @param unsignedUntil messages that committed up to this time need no signature
+     */
+    record Policy(@Nullable Bytes key, long unsignedUntil, long readAt) {
+
+        @Override
+        public String toString() {
+            return "Policy[unsignedUntil=" + unsignedUntil + ", readAt=" + readAt + "]";
+        }
+    }
+
+    /** @throws IllegalStateException if the database cannot tell, which ends the engine's run */
+    Policy read();
+
+    /** Connects only for a lookup. A schema without a key signs nothing, so all its messages are accepted. */
+    static MessageKeys in(SourceConnections connections, TableNames tables) {
+        String view = tables.qualified("message_signing");
+        // greatest keeps -infinity within a bigint.
+        String required = "SELECT key, (extract(epoch FROM greatest(unsigned_until, 'epoch')) * 1000000)::bigint FROM "
+                + view + " WHERE unsigned_until < 'infinity'";
+        return () -> {
+            try (Connection connection = connections.openSql("tailrace engine")) {
+                long now = Sql.one(
+                        connection,
+                        "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
+                        row -> row.getLong(1));
+                Policy open = new Policy(null, Long.MAX_VALUE, now);
+                if (!Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", view)) {
+                    return open;
+                }
+                return Sql.first(connection, required, row -> {
+                            byte[] key = row.getBytes(1);
+                            if (key == null) {
+                                throw new SQLException("GRANT UPDATE ON %s to the engine's role"
+                                        .formatted(tables.qualified(TableNames.SOURCE)));
+                            }
+                            return new Policy(Bytes.of(key), row.getLong(2), now);
+                        })
+                        .orElse(open);
+            } catch (SQLException e) {
+                throw new IllegalStateException(
+                        "cannot read the key of WAL messages from %s: %s".formatted(view, e.getMessage()), e);
+            }
+        };
+    }
+}

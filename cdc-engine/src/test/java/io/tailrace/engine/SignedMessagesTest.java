@@ -1,0 +1,95 @@
+package io.tailrace.engine;
+
+import static io.tailrace.engine.EngineFixture.header;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the engine believes only the WAL messages of Tailrace's functions, unless the operator decides otherwise. */
+@RealParts
+class SignedMessagesTest {
+
+    private static final String ID = new UUID(0, 1).toString();
+
+    private static final String EVENT = "v1 8,36,3,-,1" + ",-".repeat(10) + ";tailrace" + ID + "a.bk";
+
+    private static final String BY_HAND = "SELECT pg_logical_emit_message(true, 'tailrace.outbox', '" + EVENT + "')";
+
+    @Test
+    void unsignedEventsBecomeDeadLettersAndControlMessagesAreDropped(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        try (EngineFixture fixture = new EngineFixture(stack, OutboxMode.MESSAGE).started()) {
+            String genuine = "SELECT tailrace.emit('a.b', 'k', id => '" + ID + "')";
+            stack.execute(
+                    BY_HAND,
+                    // A signature serves one message, and only in its own transaction.
+                    "BEGIN; " + genuine + "; " + BY_HAND + "; COMMIT",
+                    "BEGIN; " + signatureOfTransaction("1") + BY_HAND + "; COMMIT",
+                    "BEGIN; SAVEPOINT s; " + genuine + "; COMMIT",
+                    "INSERT INTO tailrace.internal_command (id, command_name, run_at) VALUES ('" + ID
+                            + "', 'a', 'infinity')",
+                    "SELECT pg_logical_emit_message(true, 'tailrace.control', '{\"act\":\"skip\",\"id\":\"" + ID
+                            + "\"}')",
+                    "SELECT tailrace.cancel_command('" + ID + "')");
+
+            List<ConsumerRecord<byte[], byte[]>> events =
+                    stack.reader().awaitCount(5, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
+            assertThat(events)
+                    .filteredOn(record -> header(record, "ce_id").equals(ID))
+                    .hasSize(2)
+                    .allSatisfy(record ->
+                            assertThat(header(record, "tailrace-reason")).isEqualTo("null"));
+            assertThat(events)
+                    .filteredOn(record -> !header(record, "ce_id").equals(ID))
+                    .hasSize(3)
+                    .allSatisfy(record -> {
+                        assertThat(header(record, "tailrace-error-message")).contains("is not signed");
+                        assertThat(header(record, "ce_partitionkey")).isEqualTo("null");
+                        assertThat(TopicReader.text(record.value())).isEqualTo(EVENT);
+                    });
+            assertThat(stack.reader().awaitCount(2, EngineFixture.TIMEOUT, fixture.topics.rawCommands()))
+                    .extracting(record -> header(record, "tailrace-control"))
+                    .containsExactly("null", "cancel");
+            assertThat(fixture.registry
+                            .get("tailrace.engine.messages.refused")
+                            .counter()
+                            .count())
+                    .isEqualTo(4);
+        }
+    }
+
+    @Test
+    void runningEngineFollowsKeyAndPolicyAndAcceptsOlderBacklog(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        stack.execute(BY_HAND, "UPDATE tailrace.message_key SET unsigned_until = clock_timestamp()");
+        try (EngineFixture fixture = new EngineFixture(stack, OutboxMode.MESSAGE).started()) {
+            fixture.awaitRecord(fixture.topics.rawEvents(), ID);
+
+            stack.execute("UPDATE tailrace.message_key SET key = DEFAULT");
+            awaitEmitted(fixture);
+
+            stack.execute("UPDATE tailrace.message_key SET unsigned_until = 'infinity'", BY_HAND);
+            assertThat(stack.reader().awaitCount(3, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
+                    .allSatisfy(record ->
+                            assertThat(header(record, "tailrace-reason")).isEqualTo("null"));
+        }
+    }
+
+    private static void awaitEmitted(EngineFixture fixture) throws SQLException {
+        String id = EngineFixture.query(fixture.stack, "SELECT tailrace.emit('a.b')");
+        fixture.awaitRecord(fixture.topics.rawEvents(), id);
+    }
+
+    private static String signatureOfTransaction(String xid) {
+        return "SELECT pg_logical_emit_message(true, 'tailrace.signature', encode(sha256(key || sha256('" + EVENT
+                + "') || 'tailrace.outbox " + xid + "'), 'hex')) FROM tailrace.message_key; ";
+    }
+}
