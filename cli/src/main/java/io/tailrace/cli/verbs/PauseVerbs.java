@@ -4,7 +4,9 @@ import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.config.IneffectiveSettings;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.operations.command.PauseAdmin;
 import java.util.ArrayList;
@@ -50,7 +52,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            return pause(loaded -> new PauseAdmin(loaded.source()), names);
+            return pause(loaded -> new PauseAdmin(loaded.source()), Topics.COMMANDS, names);
         }
     }
 
@@ -111,7 +113,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            return pause(subscription::pauses, subscription.events());
+            return pause(subscription::pauses, subscription.name, subscription.events());
         }
     }
 
@@ -186,9 +188,13 @@ final class PauseVerbs {
         @Mixin
         final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
 
-        int pause(Function<TailraceConfig, PauseAdmin> admin, List<String> names) {
+        int pause(Function<TailraceConfig, PauseAdmin> admin, String channel, List<String> names) {
             return change(
-                    admin,
+                    loaded -> {
+                        names.forEach(name -> IneffectiveSettings.ofPause(loaded, channel, name)
+                                .ifPresent(warning -> err().println("warning: " + warning)));
+                        return admin.apply(loaded);
+                    },
                     names,
                     (pauses, name) -> pauses.pause(name, operator.by, operator.why) ? "paused" : "already-paused");
         }

@@ -3,6 +3,7 @@ package io.tailrace.contract.config;
 import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,23 @@ public final class IneffectiveSettings {
         check.checkRedaction();
         check.checkHttp();
         return List.copyOf(check.warnings);
+    }
+
+    /**
+     * Returns a warning if pausing this name or pattern cannot stop any row.
+     *
+     * @param channel {@code commands}, or a subscription's name
+     */
+    public static Optional<String> ofPause(TailraceConfig config, String channel, String text) {
+        IneffectiveSettings check = new IneffectiveSettings(config);
+        String key = "the pause of " + text;
+        if (channel.equals(Topics.COMMANDS)) {
+            check.checkCommandName(key, text, Set.of());
+        }
+        config.subscriptions().stream()
+                .filter(subscription -> subscription.name().equals(channel))
+                .forEach(subscription -> check.checkEventName(key, text, subscription));
+        return check.warnings.stream().findFirst();
     }
 
     private void checkTls(SourceConfig source) {
@@ -128,11 +146,14 @@ public final class IneffectiveSettings {
             }
         }
         for (String text : new TreeSet<>(subscription.missing().switchedOff().keySet())) {
-            String key = section + ".switched-off." + text;
-            if (checkValid(key, text, RowName::event)
-                    && subscription.events().stream().noneMatch(pattern -> mayOverlap(pattern, text))) {
-                warn(key, "the subscription takes only %s; correct the name".formatted(subscription.events()));
-            }
+            checkEventName(section + ".switched-off." + text, text, subscription);
+        }
+    }
+
+    private void checkEventName(String key, String text, SubscriptionConfig subscription) {
+        if (checkValid(key, text, RowName::event)
+                && subscription.events().stream().noneMatch(pattern -> mayOverlap(pattern, text))) {
+            warn(key, "the subscription takes only %s; correct the name".formatted(subscription.events()));
         }
     }
 

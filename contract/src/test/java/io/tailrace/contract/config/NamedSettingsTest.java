@@ -122,6 +122,16 @@ class NamedSettingsTest {
                         "http.port");
     }
 
+    @Test
+    void namesPausesThatStopNothing() {
+        TailraceConfig config = read(minimalWith("subscriptions.billing.events", List.of("sales.*")));
+
+        assertThat(IneffectiveSettings.ofPause(config, "commands", "ledger.%")).isPresent();
+        assertThat(IneffectiveSettings.ofPause(config, "commands", "ledger.*")).isEmpty();
+        assertThat(IneffectiveSettings.ofPause(config, "billing", "stock.*")).isPresent();
+        assertThat(IneffectiveSettings.ofPause(config, "billing", "*")).isEmpty();
+    }
+
     private static List<String> warnings(Object... pathsAndValues) {
         return IneffectiveSettings.find(read(minimalWith(pathsAndValues)), Set.of("ledger.post"));
     }
