@@ -19,6 +19,9 @@ public final class ClientSettings {
      */
     public static final int TRANSACTION_RETRY_MILLIS = 5;
 
+    /** How long a verb waits for a broker that accepts connections. */
+    public static final Duration PATIENCE = Duration.ofMinutes(1);
+
     private ClientSettings() {}
 
     /**
@@ -66,6 +69,27 @@ public final class ClientSettings {
         properties.putIfAbsent(
                 AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, Long.toString(Math.min(5_000, callTimeout.toMillis())));
         return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles(), kafka.markerBugWarning());
+    }
+
+    /** Returns the limit for calls that the user or {@link #withPatience} has set, or else the fallback. */
+    public static Duration callTimeout(KafkaConfig kafka, Duration fallback) {
+        String millis = kafka.properties()
+                .getOrDefault(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, "")
+                .strip();
+        return millis.matches("\\d{1,10}") ? Duration.ofMillis(Long.parseLong(millis)) : fallback;
+    }
+
+    /**
+     * Gives calls {@link #PATIENCE}, also in readers that would set short timeouts. For a verb that has seen Kafka
+     * answer: a late reply then means a slow machine, not an outage. The user's own timeouts stay.
+     */
+    public static KafkaConfig withPatience(KafkaConfig kafka) {
+        Map<String, String> properties = new HashMap<>(kafka.properties());
+        if (!properties.containsKey(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG)) {
+            properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Long.toString(PATIENCE.toMillis()));
+            properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, Long.toString(PATIENCE.toMillis() / 2));
+        }
+        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles());
     }
 
     private static Map<String, Object> common(KafkaConfig kafka) {

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -65,16 +64,13 @@ public final class KafkaErrors {
         }
         if (FailureKinds.hasCause(error, TimeoutException.class)) {
             return "Kafka does not answer: " + reason
-                    + diagnose(kafka).map(diagnosis -> ". " + diagnosis).orElse("");
+                    + ListenerProbe.diagnose(kafka)
+                            .map(diagnosis -> ". " + diagnosis.text())
+                            .orElse("");
         }
         return (FailureKinds.needsOperator(error) ? "Kafka cannot be used: " : "A call to Kafka failed: ")
                 + reason
                 + advice(error, kafka.bootstrapServers(), operation);
-    }
-
-    /** Explains why calls time out although a bootstrap server is running; empty if none responds. */
-    public static Optional<String> diagnose(KafkaConfig kafka) {
-        return ListenerProbe.diagnose(kafka);
     }
 
     /** Returns the fix as a message suffix, for callers without the configuration; empty if no fix is known. */

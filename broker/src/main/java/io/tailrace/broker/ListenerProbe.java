@@ -5,6 +5,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -14,7 +15,7 @@ import org.apache.kafka.common.utils.Utils;
  * Detects the security protocol of a Kafka bootstrap server by sending one SaslHandshake request without credentials.
  * Kafka clients report a wrong protocol only as a timeout.
  */
-final class ListenerProbe {
+public final class ListenerProbe {
 
     private static final int TIMEOUT_MILLIS = 1000;
     private static final int MAX_SERVERS = 3;
@@ -25,14 +26,22 @@ final class ListenerProbe {
     private static final int TLS_ALERT = 0x1503;
     private static final int UNSUPPORTED_SASL_MECHANISM = 33;
 
+    /**
+     * What a bootstrap server has shown.
+     *
+     * @param mayBeSlow whether waiting longer can help, because the server accepts connections and nothing is known to
+     *     be wrong
+     */
+    public record Diagnosis(String text, boolean mayBeSlow) {}
+
     private ListenerProbe() {}
 
     private static boolean isAddress(String address) {
         return address.matches(".+:\\d{1,5}") && Utils.getHost(address) != null && Utils.getPort(address) <= 0xffff;
     }
 
-    /** Explains why a running server may not respond to clients; empty if no server responds to the probe. */
-    static Optional<String> diagnose(KafkaConfig kafka) {
+    /** Explains why a running server may not respond to clients; empty if no server accepts a connection. */
+    public static Optional<Diagnosis> diagnose(KafkaConfig kafka) {
         return addresses(kafka.bootstrapServers())
                 .filter(ListenerProbe::isAddress)
                 .limit(MAX_SERVERS)
@@ -61,9 +70,11 @@ final class ListenerProbe {
         return Stream.of(servers.split(",", -1)).map(String::strip).filter(address -> !address.isEmpty());
     }
 
-    private static Optional<String> probe(String address, String configured) {
+    private static Optional<Diagnosis> probe(String address, String configured) {
+        boolean isConnected = false;
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(Utils.getHost(address), Utils.getPort(address)), TIMEOUT_MILLIS);
+            isConnected = true;
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.getOutputStream().write(HANDSHAKE);
             DataInputStream response = new DataInputStream(socket.getInputStream());
@@ -74,17 +85,29 @@ final class ListenerProbe {
                 protocols =
                         List.of(response.readShort() == UNSUPPORTED_SASL_MECHANISM ? "SASL_PLAINTEXT" : "PLAINTEXT");
             } else {
-                return Optional.of(address + " is not a Kafka listener. Check kafka.bootstrap-servers");
+                return Optional.of(
+                        new Diagnosis(address + " is not a Kafka listener. Check kafka.bootstrap-servers", false));
             }
             if (!protocols.contains(configured)) {
-                return Optional.of("%s speaks %s, but kafka.properties.security.protocol is %s"
-                        .formatted(address, String.join(" or ", protocols), configured));
+                return Optional.of(new Diagnosis(
+                        "%s speaks %s, but kafka.properties.security.protocol is %s"
+                                .formatted(address, String.join(" or ", protocols), configured),
+                        false));
             }
-            return Optional.of(
-                    address + " is running. Check that all brokers can be reached at their advertised.listeners"
+            return Optional.of(new Diagnosis(
+                    address + " is running. Either it or this machine is overloaded,"
+                            + " or not all brokers can be reached at their advertised.listeners"
                             + (configured.equals("SSL")
-                                    ? ", and whether kafka.properties.security.protocol must be SASL_SSL"
-                                    : ""));
+                                    ? ", or kafka.properties.security.protocol must be SASL_SSL"
+                                    : ""),
+                    true));
+        } catch (SocketTimeoutException e) {
+            return isConnected
+                    ? Optional.of(new Diagnosis(
+                            address + " accepts connections, but is silent. Either it is overloaded,"
+                                    + " or a proxy in front of it does not reach it",
+                            true))
+                    : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();
         }

@@ -40,7 +40,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
     private static final String CLIENT_LISTENER = "PLAINTEXT";
     private static final String CONTROLLER_LISTENER = "CONTROLLER";
     private static final String RACK = "broker.rack";
-    private static final int START_TIMEOUT_SECONDS = 60;
+    private static final int START_TIMEOUT_SECONDS = 300;
     private static final int STOP_TIMEOUT_SECONDS = 15;
 
     private final int advertisedPort;
@@ -215,7 +215,9 @@ public final class EmbeddedBroker extends EmbeddedServer {
         } catch (RuntimeException e) {
             throw new EmbeddedStartException(
                     "Kafka did not start on port " + port + " in " + data + ": " + rootMessage(e)
-                            + ". If another process uses this directory, stop it or choose another directory.",
+                            + (e.getCause() instanceof TimeoutException
+                                    ? ". The machine may be overloaded; try again when it is less busy."
+                                    : ". If another process uses this directory, stop it or choose another directory."),
                     e);
         }
         LOG.info("Kafka started on port {}, data in {}", port, data);

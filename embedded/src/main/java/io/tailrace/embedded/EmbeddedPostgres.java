@@ -23,7 +23,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedPostgres.class);
     private static final String SUPERUSER = "postgres";
-    private static final int START_TIMEOUT_SECONDS = 60;
+    private static final int START_TIMEOUT_SECONDS = 300;
     private static final int FAST_STOP_TIMEOUT_SECONDS = 8;
 
     private final String version;

@@ -49,7 +49,7 @@ public final class OperatorLog {
     private static final String PREFIX = "log/";
     private static final int MAX_FIELD_LENGTH = 2000;
     private static final int CONNECT_TIMEOUT_MS = 1000;
-    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(20);
 
     /** Longer than another writer's transaction may stay open. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
@@ -80,7 +80,7 @@ public final class OperatorLog {
 
     /**
      * Records an action that has ended. Never throws, because the action stays in effect: if Kafka does not take the
-     * entry within five seconds, it goes to the process's log as a warning.
+     * entry within 20 seconds, it goes to the process's log as a warning.
      *
      * @param action the verb of the command line, such as {@code commands cancel}
      * @param target the row id, name or filter

@@ -6,6 +6,7 @@ import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -109,9 +110,12 @@ public final class ConnectFailure extends SQLException {
         } else if (fromServer(error)) {
             reason = "reports: " + errorText
                     + (state.equals("53300") ? ". Fix: raise that limit, or lower executor.workers" : "");
+        } else if (hasCause(error, SocketTimeoutException.class)
+                || hasMessage(error, "Connection attempt timed out.")) {
+            reason =
+                    "does not answer in time. It or this machine may be overloaded, or a firewall drops the connection";
         } else {
-            boolean unreachable = state.equals("08001")
-                    && (hasCause(error, IOException.class) || hasMessage(error, "Connection attempt timed out."));
+            boolean unreachable = state.equals("08001") && hasCause(error, IOException.class);
             reason = unreachable ? "does not answer. Is it running?" : "did not complete the login: " + errorText;
         }
         return new ConnectFailure(source, reason, state, error);

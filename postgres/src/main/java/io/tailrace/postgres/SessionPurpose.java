@@ -9,11 +9,11 @@ public enum SessionPurpose {
     /** Purging and other periodic work. */
     UPKEEP("tailrace upkeep", 10, 45),
     /** Statements of an operator's command. */
-    OPERATOR("tailrace operator", 10, 40),
+    OPERATOR("tailrace operator", 30, 40),
     /** Reads of the web console, which must not load the database. */
     CONSOLE("tailrace console", 5, 10),
     /** Schema migrations and checks, which have no time limit. */
-    SCHEMA("tailrace", 10, 0);
+    SCHEMA("tailrace", 30, 0);
 
     final String applicationName;
     final int loginTimeoutSeconds;

@@ -33,7 +33,9 @@ import java.util.function.Predicate;
 final class Demo {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-    private static final Duration TIMEOUT = Duration.ofSeconds(150);
+    /** Twenty times what the demo needs on two idle cores, so that a busy machine only makes it slow. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
     private static final int MAX_REPORTED_ROWS = 10;
 
     private final Clock clock;
@@ -267,8 +269,14 @@ final class Demo {
             }
             lines.addAll(database.describeUnfinishedCommands(MAX_REPORTED_ROWS));
             var status = new io.tailrace.operations.status.StatusCollector(stack.config(), clock).collect();
-            status.sources().forEach(source -> lines.add("slot: " + source.slot()));
-            status.lags().forEach(lag -> lines.add(lag.toString()));
+            status.sources()
+                    .forEach(source -> lines.add(source.slot()
+                            .map(slot -> "slot: %s, %d bytes behind"
+                                    .formatted(slot.active() ? "in use" : "not in use", slot.lagBytes()))
+                            .orElse("slot: not found")));
+            status.lags()
+                    .forEach(lag -> lines.add("%s is at most %d records behind in %s"
+                            .formatted(lag.reader(), lag.maxRecords(), lag.topic())));
             lines.add("dead letters: " + status.deadLetters());
             lines.addAll(status.problems());
         } catch (SQLException | RuntimeException e) {

@@ -1,5 +1,6 @@
 package io.tailrace.cli.options;
 
+import io.tailrace.broker.ClientSettings;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;
@@ -100,6 +101,17 @@ public class ConfigOption {
             throw new VerbFailedException(String.join(System.lineSeparator(), problems));
         }
         return config;
+    }
+
+    /**
+     * Reads the configuration for a verb that reports what it can while a server is down. Kafka gets long timeouts if
+     * it answers, and the readers' short ones if not.
+     */
+    public final TailraceConfig readForPartialResults() {
+        TailraceConfig config = read();
+        return ServerProbe.KAFKA.probe(config).isEmpty()
+                ? config.with(ClientSettings.withPatience(config.kafka()))
+                : config;
     }
 
     /** Parses new content of the file, limited to the selected sources. */

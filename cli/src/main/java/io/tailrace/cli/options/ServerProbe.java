@@ -4,6 +4,7 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.KafkaPropertiesValidator;
+import io.tailrace.broker.ListenerProbe;
 import io.tailrace.broker.PropertyProblem;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -18,22 +19,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A quick connectivity check of PostgreSQL or Kafka. Verbs run it first, because the regular clients take up to a
- * minute to fail.
+ * minute to fail. It gives up early only on evidence, such as a refused connection or the wrong protocol. A server that
+ * may just be slow gets more time.
  */
 public enum ServerProbe {
     POSTGRES,
     KAFKA;
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Logger LOG = LoggerFactory.getLogger(ServerProbe.class);
+
+    private static final Duration FIRST_TIMEOUT = Duration.ofSeconds(5);
 
     /** Returns why the server is unusable, as text to append to its address, or empty if it responds. */
     Optional<String> probe(TailraceConfig config) {
@@ -56,35 +63,57 @@ public enum ServerProbe {
             return Optional.of(" cannot be used: "
                     + problems.stream().map(PropertyProblem::toString).collect(Collectors.joining("; ")));
         }
-        Map<String, Object> settings = new HashMap<>(ClientSettings.admin(config.kafka()));
-        settings.put("default.api.timeout.ms", Long.toString(TIMEOUT.toMillis()));
-        settings.put("request.timeout.ms", Long.toString(TIMEOUT.toMillis()));
+        KafkaConfig kafka = config.kafka();
+        Duration patience = ClientSettings.callTimeout(kafka, ClientSettings.PATIENCE);
+        Map<String, Object> settings = new HashMap<>(ClientSettings.admin(kafka));
+        settings.put("default.api.timeout.ms", Long.toString(patience.toMillis()));
+        settings.put("request.timeout.ms", Long.toString(patience.toMillis() / 2));
         try (Admin admin = KafkaClients.admin(settings)) {
             try {
-                admin.describeCluster().nodes().get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-                return Optional.empty();
+                return awaitAnswer(admin.describeCluster().nodes(), kafka, patience);
             } finally {
                 // The default close would wait for the pending request.
                 admin.close(Duration.ZERO);
             }
-        } catch (ExecutionException e) {
-            Throwable cause = e.getCause();
-            if (cause == null || cause instanceof org.apache.kafka.common.errors.TimeoutException) {
-                return Optional.of(timeoutMessage(config.kafka()));
-            }
-            return Optional.of(": " + KafkaErrors.describe(cause, config.kafka()));
-        } catch (TimeoutException late) {
-            return Optional.of(timeoutMessage(config.kafka()));
+        } catch (InterruptException interrupted) {
+            throw interrupted;
         } catch (KafkaException unusable) {
-            return Optional.of(": " + KafkaErrors.describe(unusable, config.kafka()));
-        } catch (InterruptedException interrupted) {
-            throw new InterruptException(interrupted);
+            return Optional.of(": " + KafkaErrors.describe(unusable, kafka));
         }
     }
 
-    private static String timeoutMessage(KafkaConfig kafka) {
-        return KafkaErrors.diagnose(kafka)
-                .map(cause -> " cannot be used: " + cause)
-                .orElse(" does not answer. Is it running?");
+    private static Optional<String> awaitAnswer(Future<?> call, KafkaConfig kafka, Duration patience) {
+        if (isAnswered(call, FIRST_TIMEOUT)) {
+            return Optional.empty();
+        }
+        Optional<ListenerProbe.Diagnosis> diagnosis = ListenerProbe.diagnose(kafka);
+        if (diagnosis.isEmpty()) {
+            return Optional.of(" does not answer. Is it running?");
+        }
+        String cause = diagnosis.get().text();
+        if (!diagnosis.get().mayBeSlow()) {
+            return Optional.of(" cannot be used: " + cause);
+        }
+        LOG.warn("Kafka has not answered yet; waiting up to {} s. {}", patience.toSeconds(), cause);
+        return isAnswered(call, patience)
+                ? Optional.empty()
+                : Optional.of(" did not answer within %d s: %s".formatted(patience.toSeconds(), cause));
+    }
+
+    /** @throws KafkaException if the call fails for another reason than a timeout */
+    private static boolean isAnswered(Future<?> call, Duration timeout) {
+        try {
+            call.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return true;
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof org.apache.kafka.common.errors.TimeoutException) {
+                return false;
+            }
+            throw new KafkaException(e.getCause());
+        } catch (TimeoutException late) {
+            return false;
+        } catch (InterruptedException interrupted) {
+            throw new InterruptException(interrupted);
+        }
     }
 }

@@ -31,7 +31,7 @@ public final class KeysVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
-        TailraceConfig loaded = config.read();
+        TailraceConfig loaded = config.readForPartialResults();
         WaitingKey.Listing found = new RowTracer(loaded, new DeadLetterAdmin(loaded)).keys(Optional.ofNullable(key));
         output.printList(found.keys(), KeysVerb::format, "no waiting keys were found");
         found.gaps().forEach(gap -> err().println(SafeText.singleLine(gap)));

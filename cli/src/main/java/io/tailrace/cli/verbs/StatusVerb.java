@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.broker.ClientSettings;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
@@ -42,7 +43,8 @@ public final class StatusVerb extends Verb.WithOutput {
 
         TailraceConfig loadedConfig = config.read();
 
-        StatusCollector.StatusReport report = new StatusCollector(loadedConfig, Clock.systemUTC())
+        StatusCollector.StatusReport report = new StatusCollector(
+                        loadedConfig.with(ClientSettings.withPatience(loadedConfig.kafka())), Clock.systemUTC())
                 .collect(
                         perSource -> config.probe(ServerProbe.POSTGRES, perSource),
                         config.probe(ServerProbe.KAFKA, loadedConfig));

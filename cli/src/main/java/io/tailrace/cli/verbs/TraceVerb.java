@@ -38,11 +38,15 @@ public final class TraceVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
-        TailraceConfig loaded = config.read();
+        TailraceConfig loaded = config.readForPartialResults();
         RowTrace trace = new RowTracer(loaded, new DeadLetterAdmin(loaded)).trace(id, payload);
         trace.gaps().forEach(gap -> err().println(SafeText.singleLine(gap)));
         if (trace.rows().isEmpty()) {
-            throw new VerbFailedException("row %s was not found: check the id; finished rows are purged".formatted(id));
+            throw new VerbFailedException(
+                    trace.gaps().isEmpty()
+                            ? "row %s was not found: check the id; finished rows are purged".formatted(id)
+                            : "row %s was not found in what could be read, but may exist: mend the causes above, and try again"
+                                    .formatted(id));
         }
         List<OutputRow> rows = new ArrayList<>();
         for (RowTrace.Row row : trace.rows()) {

@@ -66,11 +66,13 @@ public final class StatusCollector {
 
     private final TailraceConfig config;
     private final KafkaConfig kafka;
+    private final Duration readTimeout;
     private final Clock clock;
 
     public StatusCollector(TailraceConfig config, Clock clock) {
         this.config = config;
         this.kafka = ClientSettings.withShortTimeouts(config.kafka(), KAFKA_TIMEOUT);
+        this.readTimeout = ClientSettings.callTimeout(config.kafka(), READ_TIMEOUT);
         this.clock = clock;
     }
 
@@ -292,14 +294,14 @@ public final class StatusCollector {
 
     private Optional<Position> position(String slot) {
         return new CompactedTopicReader(kafka, config.topicNames().positions())
-                .read(Bytes.utf8(slot), READ_TIMEOUT)
+                .read(Bytes.utf8(slot), readTimeout)
                 .map(live -> new Position(live.value().utf8(), clock.millis() - live.timestampMs()));
     }
 
     private List<DeadLetter> deadLetters(String channel) {
         CompactedTopicReader topic =
                 new CompactedTopicReader(kafka, config.topicNames().deadLetters(channel));
-        return new DeadLetterReader(topic, channel, READ_TIMEOUT).listWithoutPayloads(DeadLetterFilter.ALL);
+        return new DeadLetterReader(topic, channel, readTimeout).listWithoutPayloads(DeadLetterFilter.ALL);
     }
 
     private static Map<String, Long> countByReason(List<DeadLetter> letters) {

@@ -84,7 +84,7 @@ final class EventLanes {
         if (changelog == null || (partialUntil != null && clock.instant().isAfter(partialUntil))) {
             changelog = new TopicFollower(config.kafka(), topic(), clock);
         }
-        changelog.catchUp(RowTracer.KAFKA_TIMEOUT, this::clear, this::apply);
+        changelog.catchUp(RowTracer.readTimeout(config), this::clear, this::apply);
         if (partialUntil != null) {
             gaps.add("More than %s events waited in the router. Some keys and rows are left out.".formatted(MAX_ROWS));
         }

@@ -52,7 +52,7 @@ import org.apache.kafka.common.TopicPartition;
  */
 public final class RowTracer {
 
-    static final Duration KAFKA_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration KAFKA_TIMEOUT = Duration.ofSeconds(5);
 
     /** Searches start this much earlier, because the clocks of the parts differ. */
     private static final Duration CLOCK_SKEW = Duration.ofSeconds(1);
@@ -73,6 +73,10 @@ public final class RowTracer {
         this.config = config.with(ClientSettings.withShortTimeouts(config.kafka(), KAFKA_TIMEOUT));
         this.letters = letters;
         this.lanes = new EventLanes(this.config);
+    }
+
+    static Duration readTimeout(TailraceConfig config) {
+        return ClientSettings.callTimeout(config.kafka(), KAFKA_TIMEOUT);
     }
 
     /** Lists the waiting keys of all channels and sources, or only those equal to {@code key}. */
@@ -161,7 +165,7 @@ public final class RowTracer {
 
         private void readKafka() {
             try (Admin admin = KafkaClients.admin(config.kafka());
-                    TopicSearch search = new TopicSearch(config, admin, KAFKA_TIMEOUT)) {
+                    TopicSearch search = new TopicSearch(config, admin, readTimeout(config))) {
                 // Offsets, lanes, dead letters, audit feed: in this order, a row that moves on meanwhile is still seen.
                 var routed =
                         AdminCalls.committedOffsets(admin, config.namespace().routerApplicationId());
