@@ -706,6 +706,39 @@ tests:
               runbook: runbooks/TailraceRowsOverdue.md
       - {alertname: TailraceRowsOverdue, eval_time: 31m}
 
+  - name: verification finds missing rows, which are then mended
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_upkeep_wrong_rows{source="shop",verdict="missing",instance="a"}', values: 0x4 9x9 0x4}
+      - {series: 'tailrace_upkeep_wrong_rows{source="shop",verdict="doubled",instance="a"}', values: 0x19}
+      - {series: 'tailrace_upkeep_wrong_rows{source="shop",verdict="missing",instance="b"}', values: NaN NaN NaN NaN NaN NaN NaN NaN}
+    alert_rule_test:
+      - {alertname: TailraceRowsWrong, eval_time: 4m}
+      - alertname: TailraceRowsWrong
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, source: shop, verdict: missing}
+            exp_annotations:
+              summary: Rows of shop are missing.
+              runbook: runbooks/TailraceRowsWrong.md
+      - {alertname: TailraceRowsWrong, eval_time: 16m}
+
+  - name: verification stays incomplete
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_upkeep_verify_age_seconds{source="shop",instance="a"}', values: 0+60x69 0+60x4}
+      - {series: 'tailrace_upkeep_verify_age_seconds{source="shop",instance="b"}', values: NaN NaN NaN NaN}
+    alert_rule_test:
+      - {alertname: TailraceVerifyBlind, eval_time: 59m}
+      - alertname: TailraceVerifyBlind
+        eval_time: 62m
+        exp_alerts:
+          - exp_labels: {severity: warning, source: shop}
+            exp_annotations:
+              summary: The rows of shop have not been verified for an hour.
+              runbook: runbooks/TailraceVerifyBlind.md
+      - {alertname: TailraceVerifyBlind, eval_time: 71m}
+
   - name: no process gets the lock
     interval: 1m
     input_series:

@@ -273,6 +273,18 @@ groups:
         annotations:
           summary: Rows of {{ $labels.source }} are more than 15 minutes overdue.
           runbook: runbooks/TailraceRowsOverdue.md
+      - alert: TailraceRowsWrong
+        expr: max by (namespace, source, verdict) (tailrace_upkeep_wrong_rows) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Rows of {{ $labels.source }} are {{ $labels.verdict }}.
+          runbook: runbooks/TailraceRowsWrong.md
+      - alert: TailraceVerifyBlind
+        expr: min by (namespace, source) (tailrace_upkeep_verify_age_seconds) > 3600
+        labels: {severity: warning}
+        annotations:
+          summary: The rows of {{ $labels.source }} have not been verified for an hour.
+          runbook: runbooks/TailraceVerifyBlind.md
       - alert: TailraceNoUpkeep
         expr: max by (namespace, source) (tailrace_upkeep_active) < 1
         for: 30m

@@ -24,6 +24,7 @@ import io.tailrace.cli.verbs.StatusVerb;
 import io.tailrace.cli.verbs.SubscriptionsVerbs;
 import io.tailrace.cli.verbs.TraceVerb;
 import io.tailrace.cli.verbs.Verb;
+import io.tailrace.cli.verbs.VerifyVerb;
 import io.tailrace.runtime.config.LocaleCharset;
 import java.time.ZoneId;
 import java.util.Arrays;
@@ -81,6 +82,7 @@ final class Tailrace extends Verb {
             CommandsVerbs.class,
             SubscriptionsVerbs.class,
             StatusVerb.class,
+            VerifyVerb.class,
             TraceVerb.class,
             KeysVerb.class,
             LogVerb.class,

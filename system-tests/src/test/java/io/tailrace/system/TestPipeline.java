@@ -188,6 +188,11 @@ final class TestPipeline implements AutoCloseable {
         return InProcessCli.run(arguments, writeConfigFile("false"), 1);
     }
 
+    /** Runs a verb that must end with this exit code. */
+    String run(String arguments, int exitCode) {
+        return InProcessCli.run(arguments, writeConfigFile("false"), exitCode);
+    }
+
     @Override
     public void close() {
         // Kill the children first. In a graceful shutdown they would wait for each other's sessions.

@@ -114,6 +114,11 @@ public class ConfigOption {
                 : config;
     }
 
+    /** Whether the file has several sources, however many are selected. Call {@link #read} first. */
+    public final boolean hasSeveralSources() {
+        return hasSeveralSources;
+    }
+
     /** Parses new content of the file, limited to the selected sources. */
     public final TailraceConfig reread(String text) {
         TailraceConfig all = ConfigFile.read(file().toString(), text);

@@ -302,6 +302,17 @@ final class ConfigKeys {
             RetentionConfig.DEFAULT_INTERVAL,
             "Time between purges.");
 
+    static final ConfigKey<Duration> VERIFY_EVERY = key(
+            "verify.every",
+            ValueType.DURATION.between(Duration.ZERO, Duration.ofMinutes(30)),
+            VerifyConfig.DEFAULT_INTERVAL,
+            "Time between upkeep's verifications of recent rows; 0s turns them off.");
+    static final ConfigKey<Integer> VERIFY_MAX_RECORDS = key(
+            "verify.max-records",
+            ValueType.NUMBER.between(1, 1_000_000_000),
+            VerifyConfig.DEFAULT_MAX_RECORDS,
+            "Raw records that one verification covers; it leaves out older ones.");
+
     static final ConfigKey<Boolean> HTTP_ENABLED =
             key("http.enabled", ValueType.BOOLEAN, true, "Serves metrics and health.");
     static final ConfigKey<String> HTTP_HOST =

@@ -73,6 +73,7 @@ public final class ConfigReader {
         subscriptionSections.forEach((name, section) -> subscriptions.add(readSubscription(name, section)));
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
+        Value<VerifyConfig> verify = readVerify(root.section("verify"));
         Value<HttpConfig> http = readHttp(root.section("http"));
         Value<ConsoleConfig> console = readConsole(root.section("console"));
         return root.build(() -> new TailraceConfig(
@@ -88,7 +89,8 @@ public final class ConfigReader {
                 redact.get(),
                 retention.get(),
                 http.get(),
-                console.get()));
+                console.get(),
+                verify.get()));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {
@@ -250,6 +252,11 @@ public final class ConfigReader {
                 section.get(ConfigKeys.RETENTION_DONE),
                 section.get(ConfigKeys.RETENTION_DEAD),
                 section.get(ConfigKeys.RETENTION_EVERY)));
+    }
+
+    private static Value<VerifyConfig> readVerify(ConfigSection section) {
+        return section.build(() ->
+                new VerifyConfig(section.get(ConfigKeys.VERIFY_EVERY), section.get(ConfigKeys.VERIFY_MAX_RECORDS)));
     }
 
     private static Value<HttpConfig> readHttp(ConfigSection section) {

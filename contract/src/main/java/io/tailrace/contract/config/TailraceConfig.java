@@ -31,7 +31,8 @@ public record TailraceConfig(
         RedactConfig redact,
         RetentionConfig retention,
         HttpConfig http,
-        ConsoleConfig console) {
+        ConsoleConfig console,
+        VerifyConfig verify) {
 
     public TailraceConfig {
         Objects.requireNonNull(namespace, "namespace");
@@ -47,6 +48,7 @@ public record TailraceConfig(
         Objects.requireNonNull(retention, "retention");
         Objects.requireNonNull(http, "http");
         Objects.requireNonNull(console, "console");
+        Objects.requireNonNull(verify, "verify");
         if (sources.isEmpty()) {
             throw new IllegalArgumentException("a configuration needs at least one source");
         }
@@ -57,6 +59,38 @@ public record TailraceConfig(
         SourceConflicts.find(sourcesByPath).forEach((path, problem) -> {
             throw new IllegalArgumentException(path + " " + problem);
         });
+    }
+
+    /** Creates a configuration with the default settings for verification. */
+    public TailraceConfig(
+            Namespace namespace,
+            List<SourceConfig> sources,
+            KafkaConfig kafka,
+            TopicsConfig topics,
+            OutboxConfig outbox,
+            EngineConfig engine,
+            RouterConfig router,
+            ExecutorConfig executor,
+            List<SubscriptionConfig> subscriptions,
+            RedactConfig redact,
+            RetentionConfig retention,
+            HttpConfig http,
+            ConsoleConfig console) {
+        this(
+                namespace,
+                sources,
+                kafka,
+                topics,
+                outbox,
+                engine,
+                router,
+                executor,
+                subscriptions,
+                redact,
+                retention,
+                http,
+                console,
+                VerifyConfig.byDefault());
     }
 
     /** Creates a configuration with the default console settings. */
@@ -173,7 +207,8 @@ public record TailraceConfig(
                 section instanceof RedactConfig other ? other : redact,
                 section instanceof RetentionConfig other ? other : retention,
                 http,
-                console);
+                console,
+                verify);
     }
 
     /** Returns a copy with the given subscriptions. */
@@ -191,7 +226,8 @@ public record TailraceConfig(
                 redact,
                 retention,
                 http,
-                console);
+                console,
+                verify);
     }
 
     public List<String> subscriptionNames() {
@@ -224,7 +260,8 @@ public record TailraceConfig(
                 redact,
                 retention,
                 http,
-                console);
+                console,
+                verify);
     }
 
     /** Returns one single-source configuration per source, in the order of {@link #sources}. */

@@ -7,6 +7,7 @@ import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
+import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
@@ -29,9 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the background jobs of one source: dispatching lost rows again, and deleting expired rows and dead letters.
+ * Runs the background jobs of one source: dispatching lost rows again, deleting expired rows and dead letters, and
+ * verifying recent rows.
  *
- * <p>Run one beside every executor; a database lock keeps one instance active. The jobs share one thread. A job is
+ * <p>Run one beside every executor; a database lock keeps one instance active. The first two jobs share one thread. A job is
  * retried within a minute after a transient failure, and at its normal interval after any other. Failures never make
  * the process unready. Single use; thread-safe.
  */
@@ -56,6 +58,8 @@ public final class Upkeep implements Part {
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final StoppableSleep sleeper = StoppableSleep.stoppedBy(stopping);
     private final Thread thread;
+    private final VerifyJob verification;
+    private final Thread verifyThread;
 
     // Accessed only by the upkeep thread.
     private final Map<Job, Long> dueNanos = new EnumMap<>(Job.class);
@@ -85,6 +89,8 @@ public final class Upkeep implements Part {
         }
         this.retention = new RetentionJob(config, metrics, clock);
         this.thread = Daemons.thread("tailrace-upkeep-" + source, this::run);
+        this.verification = new VerifyJob(config, config.router().routes(), metrics, clock);
+        this.verifyThread = Daemons.thread("tailrace-verify-" + source, () -> verification.run(() -> active, sleeper));
     }
 
     @Override
@@ -99,6 +105,12 @@ public final class Upkeep implements Part {
         }
         state = State.READY;
         thread.start();
+        verifyThread.start();
+    }
+
+    @Override
+    public void reload(RouterConfig changed) {
+        verification.reload(changed.routes());
     }
 
     @Override
@@ -116,11 +128,14 @@ public final class Upkeep implements Part {
                 return;
             }
         }
+        // A verification changes nothing, so it need not finish.
+        verifyThread.interrupt();
         try {
             thread.join(JOIN_TIMEOUT.toMillis());
             // The thread may be blocked on a server. The next pass of any instance repeats its work.
             thread.interrupt();
             thread.join(JOIN_TIMEOUT.toMillis());
+            verifyThread.join(JOIN_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -6,10 +6,15 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.tailrace.contract.MetricNames;
+import io.tailrace.operations.verify.Verdict;
+import io.tailrace.operations.verify.VerifyRecords;
+import io.tailrace.operations.verify.VerifyReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
@@ -17,7 +22,7 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics of the upkeep jobs, tagged with {@code source}. The overdue and lag gauges are NaN on an instance that
+ * The metrics of the upkeep jobs, tagged with {@code source}. The gauges of their results are NaN on an instance that
  * does not hold the upkeep lock. Thread-safe.
  */
 public final class UpkeepMetrics {
@@ -42,6 +47,14 @@ public final class UpkeepMetrics {
     /** The latest result by channel; empty before the first check. */
     private final Map<String, CheckResult> results = new ConcurrentHashMap<>();
 
+    /** By verdict; empty until this instance has read the stored alarm. */
+    private final Map<Verdict, Long> wrongRows = new ConcurrentHashMap<>();
+
+    /** The end of the last complete verification, or the start of the first; null while this instance runs none. */
+    private volatile @Nullable Long verifiedNanos;
+
+    private volatile double unknownRows = Double.NaN;
+
     private record CheckResult(OverdueCounts counts, boolean isLag) {}
 
     UpkeepMetrics(MeterRegistry registry, String source, List<String> channels, BooleanSupplier active) {
@@ -62,6 +75,63 @@ public final class UpkeepMetrics {
             timer(job);
         }
         channels.forEach(channel -> recordExpired(channel, 0));
+        registerVerification(active);
+    }
+
+    private void registerVerification(BooleanSupplier active) {
+        for (Verdict verdict : List.of(Verdict.MISSING, Verdict.DOUBLED)) {
+            Gauge.builder(
+                            PREFIX + "wrong.rows",
+                            () -> active.getAsBoolean() && wrongRows.containsKey(verdict)
+                                    ? wrongRows.getOrDefault(verdict, 0L)
+                                    : Double.NaN)
+                    .description("Rows that verification has found missing or doubled, until they are mended")
+                    .tags(tags.and("verdict", verdict.text()))
+                    .strongReference(true)
+                    .register(registry);
+        }
+        gauge("unknown.rows", "Rows that the last verification could not judge", null, () -> unknownRows);
+        gauge("verify.age", "Time since the last complete verification", "seconds", () -> {
+            Long since = verifiedNanos;
+            return since == null ? Double.NaN : (System.nanoTime() - since) / 1e9;
+        });
+        recordUnverified(Duration.ZERO);
+        verifyTimer();
+    }
+
+    void beginVerification() {
+        verifiedNanos = Objects.requireNonNullElseGet(verifiedNanos, System::nanoTime);
+    }
+
+    void recordAlarm(Optional<VerifyRecords.Alarm> alarm) {
+        wrongRows.put(Verdict.MISSING, alarm.map(VerifyRecords.Alarm::missing).orElse(0L));
+        wrongRows.put(Verdict.DOUBLED, alarm.map(VerifyRecords.Alarm::doubled).orElse(0L));
+    }
+
+    void recordVerification(VerifyReport report, Duration time) {
+        verifyTimer().record(time);
+        unknownRows = (double) report.count(Verdict.UNKNOWN);
+        if (!report.hasPassingGap()) {
+            verifiedNanos = System.nanoTime();
+        }
+    }
+
+    void recordUnverified(Duration skipped) {
+        counters("unverified.seconds", "Time whose rows verification has left out", tags)
+                .forEach(counter -> counter.increment(skipped.toMillis() / 1e3));
+    }
+
+    void resetVerification() {
+        wrongRows.clear();
+        verifiedNanos = null;
+        unknownRows = Double.NaN;
+    }
+
+    private Timer verifyTimer() {
+        return Timer.builder(PREFIX + "verify.pass")
+                .description("Duration of verifications")
+                .tags(tags)
+                .register(registry);
     }
 
     private double aggregate(ToDoubleFunction<OverdueCounts> field) {

@@ -1,0 +1,184 @@
+package io.tailrace.cli.verbs;
+
+import io.tailrace.cli.output.ProgramName;
+import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.contract.SafeText;
+import io.tailrace.operations.verify.Finding;
+import io.tailrace.operations.verify.Finding.Fault;
+import io.tailrace.operations.verify.Verdict;
+import io.tailrace.operations.verify.VerifyReport;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Prints the reports of {@code verify}, with a remedy for each kind of wrong row.
+ *
+ * @param namesSource whether commands need {@code --source}
+ * @param window the options that select the same rows again
+ */
+record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
+
+    private static final int MAX_PRINTED_FINDINGS = 20;
+
+    /** A command that mends rows, and what to know before running it. */
+    private record Remedy(String advice, String command) {}
+
+    void print(List<VerifyReport> reports) {
+        if (output.isJson()) {
+            output.printJson(new OutputRow()
+                    .with("result", result(reports))
+                    .with("sources", reports.stream().map(this::json).toList()));
+            return;
+        }
+        output.printList(
+                reports.stream()
+                        .flatMap(report -> report.counts().keySet().stream()
+                                .map(channel ->
+                                        withCounts(new OutputRow().with("source", report.source()), report, channel)))
+                        .toList(),
+                "");
+        reports.forEach(this::printDetails);
+        long missing = reports.stream()
+                .mapToLong(report -> report.count(Verdict.MISSING))
+                .sum();
+        long doubled = reports.stream()
+                .mapToLong(report -> report.count(Verdict.DOUBLED))
+                .sum();
+        output.out().println();
+        output.out()
+                .println(
+                        switch (result(reports)) {
+                            case "wrong" -> "WRONG: %,d missing, %,d doubled.".formatted(missing, doubled);
+                            case "incomplete" -> "Incomplete: no wrong row was found, but not all could be checked.";
+                            default -> "Clean: no row is missing or doubled.";
+                        });
+    }
+
+    private static String result(List<VerifyReport> reports) {
+        if (reports.stream().anyMatch(report -> !report.findings().isEmpty())) {
+            return "wrong";
+        }
+        return reports.stream().allMatch(VerifyReport::isClean) ? "clean" : "incomplete";
+    }
+
+    private void printDetails(VerifyReport report) {
+        List<String> rows = new ArrayList<>();
+        for (Finding each :
+                report.findings().stream().limit(MAX_PRINTED_FINDINGS).toList()) {
+            rows.add("%s %s %s %s%s"
+                    .formatted(
+                            each.verdict().text(),
+                            each.channel(),
+                            each.id(),
+                            SafeText.of(each.name()),
+                            each.key().isEmpty() ? "" : " key=" + SafeText.of(each.key())));
+            rows.add("  " + each.evidence());
+        }
+        if (report.findings().size() > MAX_PRINTED_FINDINGS) {
+            rows.add("and %,d more; -o json lists them all"
+                    .formatted(report.findings().size() - MAX_PRINTED_FINDINGS));
+        }
+        section("Wrong rows", report, rows);
+        section(
+                "To mend them",
+                report,
+                remedies(report).values().stream()
+                        .distinct()
+                        .flatMap(remedy -> Stream.concat(remedy.advice().lines(), Stream.of("  " + remedy.command())))
+                        .toList());
+        section(
+                "Could not look",
+                report,
+                report.gaps().stream().map(VerifyReport.Gap::text).toList());
+        section("Notes", report, report.notes());
+    }
+
+    private void section(String title, VerifyReport report, List<String> lines) {
+        if (!lines.isEmpty()) {
+            output.out().println();
+            output.out().println(title + (namesSource ? " (" + report.source() + "):" : ":"));
+            lines.forEach(line -> output.out().println("  " + ProgramName.substitute(SafeText.multiLine(line))));
+        }
+    }
+
+    private Map<Fault, Remedy> remedies(VerifyReport report) {
+        String source = namesSource ? " --source " + report.source() : "";
+        Map<Fault, Remedy> remedies = new EnumMap<>(Fault.class);
+        // The findings are sorted by time, so each remedy reaches back to the first row of its kind.
+        report.findings()
+                .forEach(finding -> remedies.computeIfAbsent(
+                        finding.fault(),
+                        fault -> remedy(
+                                fault, finding.since().minusSeconds(1).truncatedTo(ChronoUnit.SECONDS), source)));
+        return remedies;
+    }
+
+    private Remedy remedy(Fault fault, Instant first, String source) {
+        return switch (fault) {
+            case NOT_CAPTURED -> new Remedy("""
+                    Stop the engines, publish the rows from the outbox, and start the engines again. This sends every row
+                    since that time that the raw topic lacks, even if it was delivered before its raw record was deleted.""", "tailrace engine recover --from-table --since " + first + source);
+            case NOT_DELIVERED -> new Remedy("""
+                    Deliver the events again. They keep their ce_id, and arrive after newer events of their keys. A consumer
+                    that had read one before it was lost receives it twice, and so does the other topic of a route with two.""", "tailrace verify " + window + source + " --resend");
+            case NOT_DISPATCHED, NO_DEAD_LETTER ->
+                new Remedy(
+                        "Send the unfinished rows again. Each still takes effect once.", "tailrace reconcile" + source);
+            case SKIPPED -> new Remedy("""
+                    Send the events that have no inbox row. For an event of emit, which has no outbox row either, stop the
+                    executors and reset their group to the offset above instead; the inbox drops what was handled.""", "tailrace reconcile --since " + first + source);
+            case DOUBLED -> new Remedy("""
+                    A copy cannot be taken back. Subscriptions drop it; tell other consumers to drop it by its ce_id. Keep the
+                    brokers' logs, to find the cause. Then accept the copies:""", "tailrace verify " + window + source + " --accept doubled");
+        };
+    }
+
+    private static OutputRow withCounts(OutputRow row, VerifyReport report, String channel) {
+        row.with("channel", channel);
+        report.counts().getOrDefault(channel, Map.of()).forEach((verdict, count) -> row.with(verdict.text(), count));
+        return row;
+    }
+
+    private OutputRow json(VerifyReport report) {
+        Map<Fault, Remedy> remedies = remedies(report);
+        return new OutputRow()
+                .with("source", report.source())
+                .with("since", report.window().since().toString())
+                .with(
+                        "until",
+                        Optional.of(report.window().until())
+                                .filter(end -> !end.equals(Instant.MAX))
+                                .map(Instant::toString))
+                .with(
+                        "counts",
+                        report.counts().keySet().stream()
+                                .map(channel -> withCounts(new OutputRow(), report, channel))
+                                .toList())
+                .with(
+                        "findings",
+                        report.findings().stream()
+                                .map(each -> new OutputRow()
+                                        .with("verdict", each.verdict().text())
+                                        .with("channel", each.channel())
+                                        .with("id", each.id().toString())
+                                        .with("name", each.name())
+                                        .with("key", each.key().isEmpty() ? null : each.key())
+                                        .with("fault", each.fault().text())
+                                        .with("evidence", each.evidence())
+                                        .with(
+                                                "remedy",
+                                                Optional.ofNullable(remedies.get(each.fault()))
+                                                        .map(Remedy::command)))
+                                .toList())
+                .with("gaps", report.gaps().stream().map(VerifyReport.Gap::text).toList())
+                .with("notes", report.notes())
+                .with("recordsRead", report.recordsRead());
+    }
+}

@@ -1,0 +1,170 @@
+package io.tailrace.operations.upkeep;
+
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.verify.Verdict;
+import io.tailrace.operations.verify.Verifier;
+import io.tailrace.operations.verify.VerifyRecords;
+import io.tailrace.operations.verify.VerifyRecords.Alarm;
+import io.tailrace.operations.verify.VerifyRecords.State;
+import io.tailrace.operations.verify.VerifyReport;
+import io.tailrace.operations.verify.VerifyRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Verifies the rows of one source since the previous pass, while this instance runs upkeep. The cursor and the wrong
+ * rows are stored in the operations topic, so that a restart neither skips rows nor ends the alert.
+ *
+ * <p>It has a thread of its own, because a pass may wait for the engine and must not delay the search for overdue rows.
+ * Only {@link #reload} may be called from another thread.
+ */
+final class VerifyJob {
+
+    private static final Logger LOG = LoggerFactory.getLogger(VerifyJob.class);
+
+    /** A row whose transaction was open during a pass is seen by the next, if it commits within this time. */
+    private static final Duration OVERLAP = Duration.ofMinutes(1);
+
+    /** Bounds the table rows of a pass while the engine is down, when no raw records limit it. */
+    private static final Duration MAX_WINDOW = Duration.ofHours(1);
+
+    /** Soon after a start, so that a stored alarm is reported again. */
+    private static final Duration FIRST_DELAY = Duration.ofMinutes(1);
+
+    private static final long SCAN_BYTES = 32L << 20;
+
+    /** Conditions that are logged when they begin. */
+    private enum Condition {
+        FAILING,
+        SAMPLING,
+        PARTLY_BLIND
+    }
+
+    private final TailraceConfig config;
+    private final String source;
+    private final UpkeepMetrics metrics;
+    private final InstantSource clock;
+    private final VerifyRecords records;
+    private final Set<Condition> conditions = EnumSet.noneOf(Condition.class);
+    private volatile RoutesConfig routes;
+
+    VerifyJob(TailraceConfig config, RoutesConfig routes, UpkeepMetrics metrics, InstantSource clock) {
+        this.config = config;
+        this.source = config.source().name();
+        this.routes = routes;
+        this.metrics = metrics;
+        this.clock = clock;
+        this.records = new VerifyRecords(config);
+    }
+
+    void reload(RoutesConfig changed) {
+        routes = changed;
+    }
+
+    /** Runs passes until shutdown, which also interrupts the thread. */
+    void run(BooleanSupplier isActive, StoppableSleep sleeper) {
+        Duration every = config.verify().every();
+        Duration idle = every.compareTo(FIRST_DELAY) < 0 ? every : FIRST_DELAY;
+        Duration delay = idle;
+        while (!every.isZero() && sleeper.sleep(delay)) {
+            if (isActive.getAsBoolean()) {
+                tryPass(sleeper);
+                delay = every;
+            } else {
+                metrics.resetVerification();
+                delay = idle;
+            }
+        }
+    }
+
+    private void tryPass(StoppableSleep sleeper) {
+        metrics.beginVerification();
+        try {
+            runPass();
+        } catch (RuntimeException | Error e) {
+            if (sleeper.sleep(Duration.ZERO) && begins(Condition.FAILING, true)) {
+                LOG.warn("Verification failed and will be retried: source={} {}", source, e + KafkaErrors.advice(e));
+            }
+        }
+    }
+
+    void runPass() {
+        long startNanos = System.nanoTime();
+        State state = records.read();
+        metrics.recordAlarm(state.alarm());
+        Verifier verifier = new Verifier(config, clock, line -> LOG.debug("Verifying {}: {}", source, line));
+        Instant since = chooseStart(
+                verifier,
+                state.cursor().orElse(clock.instant().minus(config.verify().every())));
+        VerifyReport report = verifier.run(new VerifyRequest(
+                new TimeWindow(since, Instant.MAX), routes, Set.of(), VerifyRequest.DEFAULT_PATIENCE, SCAN_BYTES));
+        Optional<Alarm> alarm = state.alarm();
+        if (!report.findings().isEmpty()) {
+            Alarm found =
+                    new Alarm(since, clock.instant(), report.count(Verdict.MISSING), report.count(Verdict.DOUBLED));
+            alarm = Optional.of(alarm.map(earlier -> earlier.plus(found)).orElse(found));
+            LOG.error(
+                    "Rows are missing or doubled; for the list and the remedies run tailrace verify --since {}: source={} {}",
+                    alarm.get().since(),
+                    source,
+                    report.summary());
+        }
+        metrics.recordAlarm(alarm);
+        // Rows that a part has yet to read, or that a gap hid, stay in the window.
+        Instant settled = report.hasPassingGap() ? since : report.settledUntil().minus(OVERLAP);
+        records.write(new State(Optional.of(settled.isAfter(since) ? settled : since), alarm));
+        metrics.recordVerification(report, Duration.ofNanos(System.nanoTime() - startNanos));
+        logGaps(report);
+    }
+
+    /** Returns the cursor, or a later time if the rows since then are too many. */
+    private Instant chooseStart(Verifier verifier, Instant cursor) {
+        Instant now = clock.instant();
+        // Another host's clock may have put the cursor ahead.
+        Instant wanted = Collections.min(List.of(cursor, now.minus(OVERLAP))).truncatedTo(ChronoUnit.SECONDS);
+        Instant since = verifier.shorten(
+                Collections.max(List.of(wanted, now.minus(MAX_WINDOW))),
+                config.verify().maxRecords());
+        metrics.recordUnverified(Duration.between(wanted, since));
+        if (begins(Condition.SAMPLING, since.isAfter(wanted))) {
+            LOG.info(
+                    "Verification leaves out rows, because they exceed verify.max-records or are over an hour old;"
+                            + " tailrace verify --since {} covers them: source={}",
+                    wanted,
+                    source);
+        }
+        return since;
+    }
+
+    private void logGaps(VerifyReport report) {
+        if (begins(Condition.FAILING, report.hasPassingGap())) {
+            LOG.info(
+                    "Verification could not judge all rows, and will look at them again: source={} {}",
+                    source,
+                    report.summary());
+        }
+        if (begins(Condition.PARTLY_BLIND, report.gaps().stream().anyMatch(VerifyReport.Gap::isLasting))) {
+            LOG.info("Verification cannot judge some rows of this setup: source={} {}", source, report.summary());
+        }
+    }
+
+    private boolean begins(Condition condition, boolean holds) {
+        if (!holds) {
+            conditions.remove(condition);
+        }
+        return holds && conditions.add(condition);
+    }
+}

@@ -1,0 +1,215 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.verify.Fact.Kind;
+import io.tailrace.operations.verify.Finding.Fault;
+import io.tailrace.operations.verify.VerifyReport.Gap;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Decides from the facts about one id what has become of its events. Several events may share an id. Does no I/O. */
+final class EventJudge {
+
+    private static final String CHANNEL = Topics.EVENTS;
+
+    private static final Gap MOVED = new Gap(
+            "the records of tables that were moved in from Debezium carry no row id, so they are followed only as far as the router",
+            true);
+
+    private final Look look;
+    private final TopicEvidence topics;
+    private final Destinations destinations;
+    private final String rawTopic;
+    private final boolean hasEnginePassed;
+
+    EventJudge(Look look, TopicEvidence topics, Destinations destinations, String rawTopic, boolean hasEnginePassed) {
+        this.look = look;
+        this.topics = topics;
+        this.destinations = destinations;
+        this.rawTopic = rawTopic;
+        this.hasEnginePassed = hasEnginePassed;
+    }
+
+    /** @param facts of the channel {@code events} */
+    List<Outcome> judge(List<Fact> facts) {
+        List<Fact> rows = Fact.select(facts, Kind.ROW);
+        // A row that copies another's id and occurred_at shares its recorded insert time, so such rows count once.
+        List<Fact> windowRows = group(rows.stream().filter(row -> look.contains(row.time())), Fact::digest).stream()
+                .map(same -> same.get(0))
+                .toList();
+        List<List<Fact>> events =
+                group(facts.stream().filter(fact -> fact.identity() != Fact.ANY || fact.isRaw()), Fact::identity);
+        List<List<Fact>> subjects = events.stream()
+                .filter(event -> !windowRows.isEmpty() || event.stream().anyMatch(this::isPassageInWindow))
+                .toList();
+        Optional<Finding> doubled = subjects.isEmpty() && facts.stream().noneMatch(this::isPassageInWindow)
+                ? Optional.empty()
+                : findDouble(facts, events, rows.size());
+        if (doubled.isPresent()) {
+            return List.of(Outcome.wrong(doubled.get(), 0));
+        }
+        // A recovery replaces an event whose raw record is gone by a new one.
+        boolean isCapturedAnew = facts.stream().filter(Fact::isRaw).count() >= Math.max(1, rows.size());
+        List<Outcome> outcomes = new ArrayList<>();
+        for (List<Fact> event : subjects) {
+            if (!isCapturedAnew || event.stream().anyMatch(Fact::isRaw)) {
+                outcomes.add(judgeEvent(event, facts, events.size() == 1));
+            }
+        }
+        windowRows.stream().skip(events.size()).forEach(row -> outcomes.add(judgeUncaptured(row, facts)));
+        return outcomes;
+    }
+
+    private boolean isPassageInWindow(Fact fact) {
+        return (fact.isRaw() || fact.isCopy() || fact.kind() == Kind.AUDIT) && look.contains(fact.time());
+    }
+
+    private Optional<Finding> findDouble(List<Fact> facts, List<List<Fact>> events, int rows) {
+        if (facts.stream().filter(Fact::isRaw).count() <= 1
+                && facts.stream().filter(Fact::isCopy).count() <= 1) {
+            return Optional.empty();
+        }
+        // The first look knows only the rows of the window.
+        boolean mayHaveRow = rows > 0 || look.isFirst();
+        // Without a row, as after emit, only the transaction tells a copy from an id that was used again.
+        Stream<List<Fact>> captured =
+                group(facts.stream().filter(Fact::isRaw), raw -> raw.digest() + " " + (mayHaveRow ? 0 : raw.xid()))
+                        .stream()
+                        .filter(same -> same.size() > Math.max(1, rows));
+        Stream<List<Fact>> routed = events.stream()
+                .flatMap(event -> group(deliveries(event), Fact::topic).stream())
+                .filter(same -> same.size() > 1);
+        Stream<List<Fact>> equal = group(deliveries(facts), copy -> copy.topic() + " " + copy.digest()).stream()
+                .filter(same -> mayHaveRow && same.size() > Math.max(1, rows));
+        return Stream.of(captured, routed, equal)
+                .flatMap(each -> each)
+                .max(Comparator.comparingInt(List::size))
+                .map(same -> Finding.of(
+                        CHANNEL,
+                        same.get(0),
+                        Fault.DOUBLED,
+                        "is at " + same.stream().limit(4).map(Fact::location).collect(Collectors.joining(" and ")),
+                        same.size()));
+    }
+
+    /** An event that one of two destinations lacked is sent to both again, as the operator was told. */
+    private static Stream<Fact> deliveries(List<Fact> facts) {
+        boolean hasTwoDestinations = Fact.select(facts, Kind.AUDIT).stream()
+                .anyMatch(audit -> audit.topic().contains(","));
+        return facts.stream().filter(fact -> hasTwoDestinations ? fact.kind() == Kind.COPY : fact.isCopy());
+    }
+
+    private Outcome judgeEvent(List<Fact> event, List<Fact> all, boolean isOnlyOne) {
+        Set<String> reached =
+                event.stream().filter(Fact::isCopy).map(Fact::topic).collect(Collectors.toSet());
+        List<Fact> audits = Fact.select(event, Kind.AUDIT);
+        if (audits.isEmpty()
+                ? !reached.isEmpty()
+                : audits.stream().anyMatch(audit -> reached.containsAll(named(audit)))) {
+            return Outcome.of(CHANNEL, Verdict.DELIVERED);
+        }
+        Optional<Fact> unread = Fact.first(event, Kind.UNREAD);
+        if (unread.isPresent()) {
+            return Outcome.unread(CHANNEL, unread.get(), event.get(0).time());
+        }
+        if (Fact.first(event, Kind.STORED).isPresent()) {
+            return Outcome.waiting(
+                    CHANNEL, "the router holds them for their destination, a retry or an earlier row of their key");
+        }
+        long identity = event.get(0).identity();
+        if (hasDeadLetter(all.stream()
+                .filter(fact -> fact.identity() == identity
+                        || (fact.identity() == Fact.ANY && (isOnlyOne || fact.kind() == Kind.DEAD_LETTER))))) {
+            return Outcome.of(CHANNEL, Verdict.DEAD);
+        }
+        if (audits.isEmpty() && Fact.first(all, Kind.CLEARED).isPresent()) {
+            return Outcome.of(CHANNEL, Verdict.DISCARDED);
+        }
+        Optional<Fact> raw = event.stream().filter(Fact::isRaw).findFirst();
+        if (!audits.isEmpty()) {
+            return judgeAudited(audits.get(audits.size() - 1), reached, raw.isPresent(), all);
+        }
+        return raw.map(this::judgeUnrouted)
+                .orElseGet(() -> judgeUncaptured(Fact.first(all, Kind.ROW).orElse(event.get(0)), all));
+    }
+
+    /** Whether the last word on the event is a dead letter. Its copies may lie in several partitions. */
+    private static boolean hasDeadLetter(Stream<Fact> facts) {
+        return facts.filter(fact -> fact.kind() == Kind.DEAD_LETTER || fact.kind() == Kind.TOMBSTONE)
+                .reduce((one, next) -> one.partition() == next.partition() || next.time() >= one.time() ? next : one)
+                .filter(last -> last.kind() == Kind.DEAD_LETTER)
+                .isPresent();
+    }
+
+    /** The router has sent the event, and a destination lacks it. */
+    private Outcome judgeAudited(Fact audit, Set<String> reached, boolean hasRaw, List<Fact> all) {
+        List<String> lacking =
+                named(audit).stream().filter(topic -> !reached.contains(topic)).toList();
+        Optional<Gap> gap = topics.blindSpot(CHANNEL).or(() -> firstGap(lacking, audit.time()));
+        if (gap.isPresent()) {
+            return Outcome.unknown(CHANNEL, gap.get(), audit.time());
+        }
+        String evidence = "is on the audit feed, but not in " + String.join(" or ", lacking);
+        Optional<Fact> row = Fact.first(all, Kind.ROW);
+        // If its raw record is gone too, only the outbox can give the event back.
+        return Outcome.wrong(
+                !hasRaw && row.isPresent() && row.get().time() >= look.since()
+                        ? Finding.of(CHANNEL, row.get(), Fault.NOT_CAPTURED, evidence + " or " + rawTopic, 0)
+                        : Finding.of(CHANNEL, audit, Fault.NOT_DELIVERED, evidence, 0),
+                0);
+    }
+
+    /** The router has passed the raw record, and there is no other trace of the event. */
+    private Outcome judgeUnrouted(Fact raw) {
+        Set<String> expected = destinations.of(raw);
+        Optional<Gap> gap = topics.blindSpot(CHANNEL)
+                .or(() -> Optional.of(MOVED).filter(any -> raw.kind() == Kind.RAW_MOVED))
+                .or(() -> firstGap(expected, raw.time()));
+        String evidence = "the router has passed %s, but the event is not in %s, not waiting and not dead"
+                .formatted(raw.location(), expected.isEmpty() ? "any destination" : String.join(" or ", expected));
+        return gap.map(each -> Outcome.unknown(CHANNEL, each, raw.time()))
+                .orElseGet(() -> Outcome.wrong(Finding.of(CHANNEL, raw, Fault.NOT_DELIVERED, evidence, 0), 0));
+    }
+
+    private Outcome judgeUncaptured(Fact row, List<Fact> all) {
+        if (Fact.first(all, Kind.CLEARED).isPresent()) {
+            return Outcome.of(CHANNEL, Verdict.DISCARDED);
+        }
+        if (!hasEnginePassed) {
+            return Outcome.beforeEngine(CHANNEL, row.time());
+        }
+        int rows = Fact.select(all, Kind.ROW).size();
+        String evidence = (rows > 1 ? "one of " + rows + " outbox rows with this id" : "the outbox row")
+                + " has no record in %s, although the engine has read past it".formatted(rawTopic);
+        return topics.blindSpot(CHANNEL)
+                .or(() -> topics.coverageOf(rawTopic).gapAt(row.time()))
+                .map(gap -> Outcome.unknown(CHANNEL, gap, row.time()))
+                .orElseGet(() -> Outcome.wrong(Finding.of(CHANNEL, row, Fault.NOT_CAPTURED, evidence, 0), 0));
+    }
+
+    /** A destination that no route names any more may have been deleted on purpose, after its consumers had finished. */
+    private Optional<Gap> firstGap(Collection<String> lacking, long time) {
+        return lacking.stream()
+                .flatMap(topic -> topics.coverageOf(topic).exists() || destinations.isCurrent(topic)
+                        ? topics.coverageOf(topic).gapAt(time).stream()
+                        : Stream.of(new Gap("the former destination %s no longer exists".formatted(topic), true)))
+                .findFirst();
+    }
+
+    private static List<String> named(Fact audit) {
+        return List.of(audit.topic().split(",", -1));
+    }
+
+    private static List<List<Fact>> group(Stream<Fact> facts, Function<Fact, Object> key) {
+        return List.copyOf(facts.collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))
+                .values());
+    }
+}

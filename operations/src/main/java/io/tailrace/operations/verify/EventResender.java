@@ -1,0 +1,109 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.DeadLetterLog;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.RecordFetcher;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.RecordKind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+
+/**
+ * Has the router deliver lost events again, under their own ids. It copies their raw records to the retry topic, as a
+ * replay of a dead letter would.
+ *
+ * <p>It takes the transactional id of replays before it verifies. Of two operators only one can therefore commit, and
+ * a repeated call finds the events waiting or delivered. Single use.
+ */
+public final class EventResender implements AutoCloseable {
+
+    private static final int BATCH_RECORDS = 100;
+
+    private final TailraceConfig config;
+    private final KafkaProducer<byte[], byte[]> producer;
+
+    /** @param config restricted to one source */
+    public EventResender(TailraceConfig config) {
+        this.config = config;
+        this.producer = DeadLetterLog.createProducer(config, Topics.EVENTS);
+    }
+
+    /**
+     * The events that a verification found undelivered.
+     *
+     * @param notRetained how many of them could not be sent, because the raw topic no longer has them
+     */
+    public record Resent(long sent, long notRetained) {}
+
+    /** @throws KafkaException if Kafka fails, or another operator has taken over; repeat the call */
+    public Resent run(Supplier<VerifyReport> verification) {
+        producer.initTransactions();
+        Map<Integer, TreeMap<Long, UUID>> lost = new TreeMap<>();
+        for (Finding finding : verification.get().findings()) {
+            if (finding.fault() == Finding.Fault.NOT_DELIVERED) {
+                lost.computeIfAbsent(finding.rawPartition(), any -> new TreeMap<>())
+                        .put(finding.rawOffset(), finding.id());
+            }
+        }
+        long sent = 0;
+        try (RecordFetcher raw =
+                new RecordFetcher(config.kafka(), config.topicNames().rawEvents())) {
+            for (var partition : lost.entrySet()) {
+                List<Long> offsets =
+                        List.copyOf(partition.getValue().tailMap(0L).keySet());
+                for (int from = 0; from < offsets.size(); from += BATCH_RECORDS) {
+                    var batch = new TreeSet<>(offsets.subList(from, Math.min(offsets.size(), from + BATCH_RECORDS)));
+                    sent += send(raw.fetch(partition.getKey(), batch).stream()
+                            // In a topic that was recreated, the offset belongs to another event.
+                            .filter(record -> String.valueOf(
+                                            partition.getValue().get(record.offset()))
+                                    .equalsIgnoreCase(KafkaHeaders.text(record, HeaderName.CE_ID)))
+                            .toList());
+                }
+            }
+        }
+        return new Resent(sent, lost.values().stream().mapToLong(Map::size).sum() - sent);
+    }
+
+    private int send(List<ConsumerRecord<byte[], byte[]>> records) {
+        if (!records.isEmpty()) {
+            producer.beginTransaction();
+            records.stream().map(this::replay).map(producer::send).toList().forEach(AdminCalls::await);
+            producer.commitTransaction();
+        }
+        return records.size();
+    }
+
+    /** Has no replay id: the router would take that for the removal of one of the key's dead letters. */
+    private ProducerRecord<byte[], byte[]> replay(ConsumerRecord<byte[], byte[]> record) {
+        Headers raw = KafkaHeaders.fromKafka(record.headers());
+        Headers headers = raw.toBuilder()
+                .put(HeaderName.KIND, RecordKind.REPLAY.text())
+                .put(HeaderName.SEQ, raw.text(HeaderName.SEQ).orElse("") + ":" + record.offset())
+                .put(HeaderName.LATE, "true")
+                .build();
+        return new ProducerRecord<>(
+                config.topicNames().retry(Topics.EVENTS),
+                record.partition(),
+                record.key(),
+                record.value(),
+                KafkaHeaders.toKafka(headers));
+    }
+
+    @Override
+    public void close() {
+        producer.close(Duration.ZERO);
+    }
+}

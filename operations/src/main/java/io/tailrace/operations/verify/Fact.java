@@ -1,0 +1,110 @@
+package io.tailrace.operations.verify;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * One observation about a row id, from a table or a topic. It holds no payload. Times are epoch milliseconds.
+ *
+ * @param key the ordering key, if it is to be printed; otherwise empty
+ * @param identity tells apart the events that share an id, and stays the same through replays; {@link #ANY} if unknown
+ * @param time the timestamp of the record, or the insert time of the row
+ * @param committed the row's {@code ce_time}
+ * @param digest depends on the kind
+ */
+record Fact(
+        UUID id,
+        Kind kind,
+        String channel,
+        String name,
+        int version,
+        String key,
+        long identity,
+        String topic,
+        int partition,
+        long offset,
+        long time,
+        long committed,
+        long xid,
+        long digest) {
+
+    static final long ANY = 0;
+
+    enum Kind {
+        /** A row of a table. The digest is its insert time in microseconds. */
+        ROW,
+        /** A record of a raw topic. The digest is that of its content. */
+        RAW,
+        /** Like {@link #RAW}, for a row of a moved table, whose destination record carries no id of ours. */
+        RAW_MOVED,
+        /** A record of a destination. The digest is that of its content. */
+        COPY,
+        /** Like {@link #COPY}, for an event that {@link EventResender} sent again. */
+        RESENT_COPY,
+        /** A record of the audit feed. The topic lists the destinations; partition and offset are the raw record's. */
+        AUDIT,
+        /** A record that the router or an executor has yet to finish. */
+        UNREAD,
+        /** A row in a state store of the router. The digest is that of its key in the store. */
+        STORED,
+        /** The end of {@link #STORED}. It has only the digest, and no id. */
+        RELEASED,
+        DEAD_LETTER,
+        /** The tombstone of a dead letter. */
+        TOMBSTONE,
+        /** A dead letter was discarded or has expired. */
+        CLEARED,
+        /** An operator accepted a finding. The name is its {@link Finding#acceptance}. */
+        ACCEPTED
+    }
+
+    /** A fact that has no place in a topic. */
+    static Fact of(UUID id, Kind kind, String channel, String name, long time) {
+        return new Fact(id, kind, channel, name, 1, "", ANY, "", -1, -1, time, time, 0, 0);
+    }
+
+    boolean isRaw() {
+        return kind == Kind.RAW || kind == Kind.RAW_MOVED;
+    }
+
+    boolean isCopy() {
+        return kind == Kind.COPY || kind == Kind.RESENT_COPY;
+    }
+
+    Fact at(String otherTopic, int otherPartition, long otherOffset) {
+        return new Fact(
+                id,
+                kind,
+                channel,
+                name,
+                version,
+                key,
+                identity,
+                otherTopic,
+                otherPartition,
+                otherOffset,
+                time,
+                committed,
+                xid,
+                digest);
+    }
+
+    Fact withDigest(long other) {
+        return new Fact(
+                id, kind, channel, name, version, key, identity, topic, partition, offset, time, committed, xid, other);
+    }
+
+    /** As {@code <topic>-<partition>@<offset>}. */
+    String location() {
+        return topic + "-" + partition + "@" + offset;
+    }
+
+    static List<Fact> select(List<Fact> facts, Kind kind) {
+        return facts.stream().filter(fact -> fact.kind == kind).toList();
+    }
+
+    static Optional<Fact> first(List<Fact> facts, Kind kind) {
+        return facts.stream().filter(fact -> fact.kind == kind).findFirst();
+    }
+}

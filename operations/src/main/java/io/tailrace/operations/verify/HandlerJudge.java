@@ -1,0 +1,153 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.verify.Fact.Kind;
+import io.tailrace.operations.verify.Finding.Fault;
+import io.tailrace.operations.verify.VerifyReport.Gap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what has become of a command, or of an event in one subscription. Does no I/O.
+ *
+ * <p>The table is the authority, and its claim lets a row take effect once, so these rows are never doubled. Kafka only
+ * matters for an unfinished row: something there must be able to bring it to an executor.
+ */
+final class HandlerJudge {
+
+    private final Look look;
+    private final TopicEvidence topics;
+    private final String rawCommands;
+    private final boolean hasEnginePassed;
+
+    HandlerJudge(Look look, TopicEvidence topics, String rawCommands, boolean hasEnginePassed) {
+        this.look = look;
+        this.topics = topics;
+        this.rawCommands = rawCommands;
+        this.hasEnginePassed = hasEnginePassed;
+    }
+
+    /** Returns the fact that puts the id into the window for this channel, if any. */
+    Optional<Fact> subject(String channel, List<Fact> facts) {
+        SubscriptionHistory subscription = topics.subscriptions().get(channel);
+        return facts.stream()
+                .filter(fact -> look.contains(fact.time()))
+                .filter(fact -> subscription == null
+                        ? fact.channel().equals(channel) && (fact.kind() == Kind.ROW || fact.isRaw())
+                        : fact.isCopy() && subscription.takes(fact))
+                .findFirst();
+    }
+
+    /** @param row read after the topics; null if the table has none */
+    Outcome judge(String channel, Fact subject, List<Fact> facts, Tables.@Nullable HandledRow row) {
+        List<Fact> own =
+                facts.stream().filter(fact -> fact.channel().equals(channel)).toList();
+        SubscriptionHistory subscription = topics.subscriptions().get(channel);
+        if (row == null) {
+            return subscription == null
+                    ? Outcome.noted(channel, Verdict.DISCARDED, "no longer in the table")
+                    : judgeWithoutRow(channel, subject, facts, subscription);
+        }
+        Optional<Fact> unread = Fact.first(own, Kind.UNREAD)
+                .or(() -> subscription == null ? Optional.empty() : unreadCopy(channel, facts));
+        return switch (row.status()) {
+            case "COMPLETED" -> Outcome.of(channel, Verdict.DELIVERED);
+            case "CANCELLED" -> Outcome.of(channel, Verdict.DISCARDED);
+            case "DEAD" ->
+                row.isAnnounced()
+                                && unread.isEmpty()
+                                && Fact.first(own, Kind.DEAD_LETTER).isEmpty()
+                        ? missing(channel, subject, row, Fault.NO_DEAD_LETTER, "is dead, but has no dead letter")
+                        : Outcome.of(channel, Verdict.DEAD);
+            default -> judgePending(channel, subject, own, row, unread);
+        };
+    }
+
+    private Outcome judgePending(
+            String channel, Fact subject, List<Fact> own, Tables.HandledRow row, Optional<Fact> unread) {
+        if (!row.waitsBecause().isEmpty()) {
+            return Outcome.waiting(channel, row.waitsBecause());
+        }
+        if (Fact.first(own, Kind.STORED).isPresent()) {
+            return Outcome.waiting(channel, "the router holds them for their time or a retry");
+        }
+        if (unread.isPresent()) {
+            return topics.blindSpot(channel)
+                    .map(gap -> Outcome.unknown(channel, gap, subject.time()))
+                    .orElseGet(() -> Outcome.unread(channel, unread.get(), subject.time()));
+        }
+        // An action on the row, such as a replay, also travels through the WAL.
+        if (!hasEnginePassed) {
+            return Outcome.beforeEngine(channel, subject.time());
+        }
+        boolean isUncaptured = channel.equals(Topics.COMMANDS)
+                && !row.isPlaced()
+                && Fact.first(own, Kind.RAW).isEmpty();
+        return missing(
+                channel,
+                subject,
+                row,
+                Fault.NOT_DISPATCHED,
+                isUncaptured
+                        ? "the row has no record in %s, although the engine has read past it".formatted(rawCommands)
+                        : "is pending, but the router does not hold it, and all its records have been read");
+    }
+
+    private Outcome judgeWithoutRow(String channel, Fact subject, List<Fact> facts, SubscriptionHistory subscription) {
+        Optional<Gap> gap = topics.blindSpot(channel);
+        if (gap.isPresent()) {
+            return Outcome.unknown(channel, gap.get(), subject.time());
+        }
+        Optional<Fact> unread = unreadCopy(channel, facts);
+        Optional<Fact> passed = facts.stream()
+                .filter(fact -> fact.isCopy() && offset(channel, fact) != null)
+                .findFirst();
+        if (unread.isPresent() || passed.isEmpty()) {
+            return Outcome.unread(channel, unread.orElse(subject), subject.time());
+        }
+        return switch (subscription.dutyFor(passed.get())) {
+            case PREDATES ->
+                Outcome.noted(
+                        channel, null, "not counted, because they are older than the subscription or its pattern");
+            case DISPUTED ->
+                Outcome.unknown(
+                        channel,
+                        new Gap(
+                                "the executor of %s that started last lacks a pattern of this configuration, and has passed events that match it. Verify with the executors' file, or give them the pattern"
+                                        .formatted(channel),
+                                true),
+                        subject.time());
+            case OWED ->
+                Outcome.wrong(
+                        Finding.of(
+                                channel,
+                                passed.get(),
+                                Fault.SKIPPED,
+                                "the subscription has passed %s, but has no inbox row"
+                                        .formatted(passed.get().location()),
+                                0),
+                        0);
+        };
+    }
+
+    /** A group without an offset for a partition has not begun to read it, or reads the event in another topic. */
+    private Optional<Fact> unreadCopy(String channel, List<Fact> facts) {
+        return facts.stream()
+                .filter(Fact::isCopy)
+                .filter(copy -> copy.offset() >= Objects.requireNonNullElse(offset(channel, copy), Long.MAX_VALUE))
+                .findFirst();
+    }
+
+    private @Nullable Long offset(String channel, Fact copy) {
+        return topics.finishedBy(channel).get(new TopicPartition(copy.topic(), copy.partition()));
+    }
+
+    private Outcome missing(String channel, Fact subject, Tables.HandledRow row, Fault fault, String evidence) {
+        return topics.blindSpot(channel)
+                .map(gap -> Outcome.unknown(channel, gap, subject.time()))
+                .orElseGet(() -> Outcome.wrong(Finding.of(channel, subject, fault, evidence, 0), row.version()));
+    }
+}

@@ -1,0 +1,56 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.operations.verify.VerifyReport.Gap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The verdict on one row in one channel.
+ *
+ * @param verdict null for an event that is not the channel's concern, and is only mentioned
+ * @param note completes "3 rows of billing …"; empty if there is nothing to say
+ * @param version of the table row on which a finding rests, so that two looks can tell whether it has changed
+ * @param unreadSince epoch milliseconds from which on a later verification must look again; {@link Long#MAX_VALUE} if
+ *     all parts have read the row
+ */
+record Outcome(
+        String channel,
+        @Nullable Verdict verdict,
+        String note,
+        @Nullable Gap gap,
+        @Nullable Finding finding,
+        long version,
+        long unreadSince) {
+
+    static Outcome of(String channel, Verdict verdict) {
+        return noted(channel, verdict, "");
+    }
+
+    static Outcome noted(String channel, @Nullable Verdict verdict, String note) {
+        return new Outcome(channel, verdict, note, null, null, 0, Long.MAX_VALUE);
+    }
+
+    static Outcome waiting(String channel, String reason) {
+        return noted(channel, Verdict.WAITING, "waiting because " + reason);
+    }
+
+    /** The row is in a record that its reader has not finished. */
+    static Outcome unread(String channel, Fact record, long since) {
+        return new Outcome(channel, Verdict.WAITING, "waiting to be read from " + record.topic(), null, null, 0, since);
+    }
+
+    /** The row may still be on its way through the WAL. */
+    static Outcome beforeEngine(String channel, long since) {
+        Gap gap = new Gap(
+                "the engine has not read all commits, so the rows that wait for it cannot be judged yet. If it is down, see: tailrace engine check",
+                false);
+        return new Outcome(channel, Verdict.WAITING, "", gap, null, 0, since);
+    }
+
+    static Outcome unknown(String channel, Gap gap, long since) {
+        return new Outcome(channel, Verdict.UNKNOWN, "", gap, null, 0, gap.isLasting() ? Long.MAX_VALUE : since);
+    }
+
+    static Outcome wrong(Finding finding, long version) {
+        return new Outcome(finding.channel(), finding.verdict(), "", null, finding, version, Long.MAX_VALUE);
+    }
+}

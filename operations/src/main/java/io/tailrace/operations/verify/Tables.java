@@ -1,0 +1,337 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.moved.MovedTableCheck;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/**
+ * Reads the rows of one source. Each statement is a short transaction of its own, locks no row and reads no payload.
+ * It fails if row security would hide rows. Not thread-safe.
+ */
+final class Tables {
+
+    private static final int ROWS_PER_STATEMENT = 5_000;
+    private static final int PAGES_PER_STATEMENT = 1_024;
+
+    /** An outbox of this size is always scanned, which also finds ids whose time is not that of their insert. */
+    private static final long SMALL_BYTES = 8L << 20;
+
+    /** The clock of an application that makes its own ids may differ by this much from the database's. */
+    private static final long ID_MARGIN_MILLIS = Duration.ofMinutes(1).toMillis();
+
+    /** An id below this time or far in the future is not ordered by time. Random ids are nearly all outside. */
+    private static final long FIRST_ID_MILLIS =
+            Instant.parse("2020-01-01T00:00:00Z").toEpochMilli();
+
+    private static final Duration SLOT_POLL_INTERVAL = Duration.ofMillis(100);
+
+    /** Statistics lag behind a burst of rows, and the planner would then read a whole table for a list of ids. */
+    private static final String SETTINGS = """
+            SELECT set_config('row_security', 'off', true), set_config('enable_seqscan', 'off', true),
+                   set_config('jit', 'off', true), set_config('max_parallel_workers_per_gather', '0', true)""";
+
+    private static final String INSERTED = """
+            coalesce((SELECT max(d.inserted_at) FROM %s d WHERE d.id = r.id AND d.occurred_at = r.occurred_at), r.occurred_at)""";
+
+    private static final String ROWS = """
+            SELECT r.id, %s, r.ordering_key, %s, date_part('epoch', %s) FROM %s r WHERE\s""";
+
+    private static final String SIZE = """
+            SELECT coalesce(sum(pages), 0), coalesce(max(pages), 0), current_setting('block_size')::bigint
+              FROM (SELECT pg_relation_size(relid) / current_setting('block_size')::bigint
+                      FROM (SELECT relid FROM pg_partition_tree(?::regclass) UNION SELECT ?::regclass) tree) leaves (pages)""";
+
+    /** The first reason that applies. The last condition uses the partial index on key and place. */
+    private static final String STATES = """
+            SELECT r.%1$s, r.status, r.xmin::text::bigint, r.place IS NOT NULL, r.announced_at IS NOT NULL,
+                   CASE WHEN r.status <> 'PENDING' THEN ''
+                        WHEN r.hold IS NOT NULL THEN 'their name is paused'
+                        WHEN r.claimed_until >= clock_timestamp() THEN 'an external handler is running them'
+                        WHEN %2$s = 'infinity' THEN 'they are never due'
+                        WHEN EXISTS (SELECT FROM %3$s h WHERE %4$s h.ordering_key = r.ordering_key AND h.place < r.place
+                                        AND h.place IS NOT NULL AND h.status IN ('PENDING', 'DEAD')
+                                        AND (h.status = 'PENDING' OR h.halts))
+                             THEN 'an earlier row of their key is not finished'
+                        ELSE '' END
+              FROM %3$s r WHERE r.%1$s = ANY (?)""";
+
+    /**
+     * A command or inbox row.
+     *
+     * @param version changes with every update
+     * @param isPlaced whether an executor has stamped it
+     * @param isAnnounced whether Kafka has taken the request for its dead letter
+     * @param waitsBecause a reason that the table shows; empty if there is none
+     */
+    record HandledRow(String status, long version, boolean isPlaced, boolean isAnnounced, String waitsBecause) {}
+
+    private final Connection connection;
+    private final TailraceConfig config;
+    private final String outbox;
+    private final String commands;
+    private final Progress progress;
+
+    Tables(Connection connection, TailraceConfig config, Progress progress) throws SQLException {
+        TableNames names = config.source().tables();
+        this.connection = connection;
+        this.config = config;
+        this.outbox = names.qualified(names.outbox());
+        this.commands = names.qualified(names.internalCommand());
+        this.progress = progress;
+        connection.setAutoCommit(false);
+    }
+
+    /**
+     * Adds the events that were inserted in the window. Time-ordered ids are found by their index.
+     *
+     * @return false if the outbox has other ids, and is too large to be searched for them
+     */
+    boolean readEvents(Look look, long now, long scanBytes, Consumer<Fact> reader) throws SQLException {
+        String select = selectEvents();
+        UUID first = idAt(look.since() - ID_MARGIN_MILLIS);
+        UUID last = idAt(Math.min(look.until(), now) + ID_MARGIN_MILLIS);
+        // A row of release 0.1.0 can be dated in the future.
+        Consumer<Fact> inWindow = row -> {
+            if (look.contains(row.time()) && row.time() < now + ID_MARGIN_MILLIS) {
+                reader.accept(row);
+            }
+        };
+        String page =
+                select + "r.id > ? AND r.id <= ? ORDER BY r.id FETCH FIRST " + ROWS_PER_STATEMENT + " ROWS WITH TIES";
+        List<Fact> rows;
+        UUID after = first;
+        do {
+            rows = query(page, row -> toFact(row, Topics.EVENTS, look), after, last);
+            rows.forEach(inWindow);
+            if (!rows.isEmpty()) {
+                Fact newest = rows.get(rows.size() - 1);
+                after = newest.id();
+                progress.tick(() -> "%s: up to %s".formatted(outbox, Instant.ofEpochMilli(newest.time())));
+            }
+        } while (rows.size() >= ROWS_PER_STATEMENT);
+
+        boolean hasOtherIds = query(
+                        "SELECT min_id < ? OR max_id > ? FROM (SELECT id FROM %1$s ORDER BY id LIMIT 1) a (min_id), (SELECT id FROM %1$s ORDER BY id DESC LIMIT 1) b (max_id)"
+                                .formatted(outbox),
+                        row -> row.getBoolean(1),
+                        idAt(FIRST_ID_MILLIS),
+                        idAt(now + ID_MARGIN_MILLIS))
+                .contains(true);
+        if (!hasOtherIds && scanBytes != Long.MAX_VALUE && size(outbox).bytes() > SMALL_BYTES) {
+            return true;
+        }
+        String others = select + "(r.id <= ? OR r.id > ?) AND " + inserted() + " >= to_timestamp(?)";
+        return scan(
+                outbox,
+                scanBytes,
+                range -> query(
+                                others + range,
+                                row -> toFact(row, Topics.EVENTS, look),
+                                first,
+                                last,
+                                look.since() / 1000.0)
+                        .forEach(inWindow));
+    }
+
+    /**
+     * Adds the commands that were inserted in the window. No index finds them by time.
+     *
+     * @return false if the table is too large, so that only its last pages were searched
+     */
+    boolean readCommands(Look look, long scanBytes) throws SQLException {
+        String select = selectCommands() + "r.created_at >= to_timestamp(?)";
+        return scan(
+                commands,
+                scanBytes,
+                range ->
+                        query(select + range, row -> toFact(row, Topics.COMMANDS, look), look.since() / 1000.0).stream()
+                                .filter(row -> look.contains(row.time()))
+                                .forEach(look::add));
+    }
+
+    /** Reads all events and commands with these ids, of any age. */
+    void readById(Look look, Collection<UUID> ids, Consumer<Fact> reader) throws SQLException {
+        queryByIds(selectEvents() + "r.id = ANY (?)", row -> toFact(row, Topics.EVENTS, look), ids)
+                .forEach(reader);
+        queryByIds(selectCommands() + "r.id = ANY (?)", row -> toFact(row, Topics.COMMANDS, look), ids)
+                .forEach(reader);
+    }
+
+    /** @param channel commands or a subscription */
+    Map<UUID, HandledRow> states(String channel, Collection<UUID> ids) throws SQLException {
+        // The name of a subscription has only letters, digits, '_' and '-'.
+        String sql = channel.equals(Topics.COMMANDS)
+                ? STATES.formatted("id", "greatest(r.run_at, r.not_before)", commands, "")
+                : STATES.formatted(
+                                "event_id",
+                                "r.not_before",
+                                config.source().tables().qualified(TableNames.DELIVERY),
+                                "h.subscription = r.subscription AND h.source = r.source AND")
+                        + " AND r.subscription = '" + channel + "'";
+        Map<UUID, HandledRow> states = new HashMap<>();
+        queryByIds(
+                        sql,
+                        row -> Map.entry(
+                                row.getObject(1, UUID.class),
+                                new HandledRow(
+                                        row.getString(2),
+                                        row.getLong(3),
+                                        row.getBoolean(4),
+                                        row.getBoolean(5),
+                                        row.getString(6))),
+                        ids)
+                .forEach(each -> states.put(each.getKey(), each.getValue()));
+        return states;
+    }
+
+    /** The faults of tables that were moved in. A row that their trigger has not copied leaves no other trace. */
+    List<String> movedTableProblems() throws SQLException {
+        try {
+            return MovedTableCheck.problems(connection, config.source().tables());
+        } catch (SQLException e) {
+            if (!"42501".equals(e.getSQLState())) {
+                throw e;
+            }
+            return List.of("the tables that were moved in cannot be checked. Grant SELECT on "
+                    + config.source().tables().qualified(MovedTableCheck.DEFINITIONS));
+        } finally {
+            connection.rollback();
+        }
+    }
+
+    /** Waits until the engine's slot confirms all that is committed now. Returns false after the timeout, or without a slot. */
+    boolean awaitEngine(Duration timeout) throws SQLException {
+        String lsn = query("SELECT pg_current_wal_insert_lsn()::text", row -> row.getString(1))
+                .get(0);
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (true) {
+            List<Boolean> slot = query(
+                    "SELECT confirmed_flush_lsn >= ?::pg_lsn FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
+                    row -> row.getBoolean(1),
+                    lsn,
+                    config.slot());
+            if (slot.isEmpty() || slot.get(0) || System.nanoTime() - deadline >= 0) {
+                return slot.contains(true);
+            }
+            progress.tick(() -> "waiting for the engine to read up to " + lsn);
+            LockSupport.parkNanos(SLOT_POLL_INTERVAL.toNanos());
+        }
+    }
+
+    /** A recovery moves the slot before it publishes the rows. Only a running engine confirms a second, later position. */
+    boolean awaitEngineTwice(Duration timeout) throws SQLException {
+        if (!awaitEngine(timeout)) {
+            return false;
+        }
+        // This writes a commit record.
+        query("SELECT pg_current_xact_id()::text", row -> row.getString(1));
+        return awaitEngine(timeout);
+    }
+
+    private record Size(long pages, long largestPartition, long pageBytes) {
+        long bytes() {
+            return pages * pageBytes;
+        }
+    }
+
+    private Size size(String table) throws SQLException {
+        return query(SIZE, row -> new Size(row.getLong(1), row.getLong(2), row.getLong(3)), table, table)
+                .get(0);
+    }
+
+    private interface PageVisitor {
+        void visit(String condition) throws SQLException;
+    }
+
+    /** Visits the table in ranges of pages. Of a larger table it takes the last pages, where most new rows are. */
+    private boolean scan(String table, long maxBytes, PageVisitor visitor) throws SQLException {
+        Size size = size(table);
+        long end = size.largestPartition();
+        // A range covers the same pages of every partition.
+        long start = size.bytes() <= maxBytes ? 0 : end - (long) (end * ((double) maxBytes / size.bytes()));
+        for (long page = start; page < end; page += PAGES_PER_STATEMENT) {
+            long done = page - start;
+            progress.tick(() -> "%s: %,d of %,d pages".formatted(table, done, end - start));
+            visitor.visit(" AND r.ctid >= '(%s,0)' AND r.ctid < '(%s,0)'".formatted(page, page + PAGES_PER_STATEMENT));
+        }
+        return start == 0;
+    }
+
+    private String selectEvents() throws SQLException {
+        return ROWS.formatted("r.event_name", "r.event_version", inserted(), outbox);
+    }
+
+    private String selectCommands() {
+        return ROWS.formatted("r.command_name", "1", "r.created_at", commands);
+    }
+
+    /** The schema of release 0.1.0 has no insert times. */
+    private String inserted() throws SQLException {
+        String view = config.source().tables().qualified("event_insert_time");
+        boolean exists = query("SELECT to_regclass(?) IS NOT NULL", row -> row.getBoolean(1), view)
+                .get(0);
+        return exists ? INSERTED.formatted(view) : "r.occurred_at";
+    }
+
+    private static Fact toFact(ResultSet row, String channel, Look look) throws SQLException {
+        String name = row.getString(2);
+        String key = look.printable(Objects.requireNonNullElse(row.getString(3), ""));
+        int version =
+                look.version(name, row.getObject(4) == null ? OptionalInt.empty() : OptionalInt.of(row.getInt(4)));
+        long micros = Math.round(row.getDouble(5) * 1e6);
+        return new Fact(
+                row.getObject(1, UUID.class),
+                Fact.Kind.ROW,
+                channel,
+                name,
+                version,
+                key,
+                Fact.ANY,
+                "",
+                -1,
+                -1,
+                micros / 1000,
+                micros / 1000,
+                0,
+                micros);
+    }
+
+    /** Sorts before every time-ordered id of this millisecond. */
+    private static UUID idAt(long millis) {
+        return new UUID(Math.max(0, millis) << 16, 0);
+    }
+
+    private <T> List<T> queryByIds(String sql, Sql.RowMapper<T> mapper, Collection<UUID> ids) throws SQLException {
+        List<UUID> all = List.copyOf(ids);
+        List<T> rows = new ArrayList<>();
+        for (int from = 0; from < all.size(); from += ROWS_PER_STATEMENT) {
+            List<UUID> batch = all.subList(from, Math.min(all.size(), from + ROWS_PER_STATEMENT));
+            rows.addAll(query(sql, mapper, Sql.array(connection, "uuid", batch, id -> id)));
+        }
+        return rows;
+    }
+
+    private <T> List<T> query(String sql, Sql.RowMapper<T> mapper, Object... parameters) throws SQLException {
+        Sql.run(connection, SETTINGS);
+        List<T> rows = Sql.list(connection, sql, mapper, parameters);
+        connection.commit();
+        return rows;
+    }
+}

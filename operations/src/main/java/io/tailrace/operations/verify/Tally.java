@@ -1,0 +1,164 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.verify.Finding.Fault;
+import io.tailrace.operations.verify.VerifyReport.Gap;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Adds up the outcomes of both looks. An id that seems wrong in the first look is set aside. It becomes a finding only
+ * if the second look sees the same fault, and its table row has not changed. Not thread-safe.
+ */
+final class Tally {
+
+    /** Bounds the memory of suspects and findings, to about 30 MB. */
+    static final int MAX_SUSPECTS = 50_000;
+
+    private static final Gap TOO_MANY = new Gap(
+            "more than %,d rows seemed wrong or wait for the engine, and the others were not examined. Mend these and verify again, or choose a shorter window"
+                    .formatted(MAX_SUSPECTS),
+            false);
+
+    private record Note(String channel, String text) {}
+
+    private record Suspicion(UUID id, String channel, boolean isDouble, long version) {
+        static Suspicion of(Finding finding, long version) {
+            return new Suspicion(finding.id(), finding.channel(), finding.fault() == Fault.DOUBLED, version);
+        }
+    }
+
+    private final Map<String, Map<Verdict, Long>> counts = new LinkedHashMap<>();
+    private final Map<Note, Long> notes = new LinkedHashMap<>();
+    private final List<String> remarks = new ArrayList<>();
+    private final Map<Gap, Long> gaps = new LinkedHashMap<>();
+    private final Set<UUID> suspects = new HashSet<>();
+    private final Set<Suspicion> suspicions = new HashSet<>();
+    private final List<Finding> findings = new ArrayList<>();
+    private long unreadSince = Long.MAX_VALUE;
+    private boolean needsEngine;
+
+    Tally(List<String> channels) {
+        for (String channel : channels) {
+            Map<Verdict, Long> zeros = new EnumMap<>(Verdict.class);
+            List.of(Verdict.values()).forEach(verdict -> zeros.put(verdict, 0L));
+            counts.put(channel, zeros);
+        }
+    }
+
+    Set<UUID> suspects() {
+        return suspects;
+    }
+
+    /** Whether a suspect may merely be waiting for the engine. */
+    boolean needsEngine() {
+        return needsEngine;
+    }
+
+    /** @param accepted the {@link Finding#acceptance} of each finding about this id that an operator has accepted */
+    void add(Look look, UUID id, List<Outcome> outcomes, Set<String> accepted) {
+        List<Outcome> open = outcomes.stream()
+                .map(outcome -> unlessAccepted(outcome, accepted))
+                .toList();
+        if (!look.isFirst()) {
+            open.forEach(outcome -> count(unlessChanged(outcome)));
+        } else if (open.stream().allMatch(outcome -> outcome.finding() == null)) {
+            open.forEach(this::count);
+        } else if (suspects.size() < MAX_SUSPECTS) {
+            suspects.add(id);
+            open.forEach(this::suspect);
+        } else {
+            open.forEach(each ->
+                    count(each.finding() == null ? each : Outcome.unknown(each.channel(), TOO_MANY, look.since())));
+        }
+    }
+
+    void add(Gap gap) {
+        gaps.putIfAbsent(gap, 0L);
+    }
+
+    void remark(String text) {
+        remarks.add(text);
+    }
+
+    private void suspect(Outcome outcome) {
+        Finding finding = outcome.finding();
+        if (finding != null) {
+            suspicions.add(Suspicion.of(finding, outcome.version()));
+            needsEngine |=
+                    !Set.of(Fault.DOUBLED, Fault.NOT_DELIVERED, Fault.SKIPPED).contains(finding.fault());
+        }
+    }
+
+    private static Outcome unlessAccepted(Outcome outcome, Set<String> accepted) {
+        Finding finding = outcome.finding();
+        if (finding == null || !accepted.contains(finding.acceptance())) {
+            return outcome;
+        }
+        Verdict instead = finding.verdict() == Verdict.DOUBLED ? Verdict.DELIVERED : Verdict.DISCARDED;
+        return Outcome.noted(outcome.channel(), instead, finding.verdict().text() + ", which an operator has accepted");
+    }
+
+    private Outcome unlessChanged(Outcome outcome) {
+        Finding finding = outcome.finding();
+        return finding == null || suspicions.contains(Suspicion.of(finding, outcome.version()))
+                ? outcome
+                : new Outcome(
+                        outcome.channel(),
+                        Verdict.WAITING,
+                        "on the move during both looks",
+                        null,
+                        null,
+                        0,
+                        finding.since().toEpochMilli());
+    }
+
+    private void count(Outcome outcome) {
+        if (outcome.verdict() != null) {
+            Objects.requireNonNull(counts.get(outcome.channel())).merge(outcome.verdict(), 1L, Long::sum);
+        }
+        if (!outcome.note().isEmpty()) {
+            notes.merge(new Note(outcome.channel(), outcome.note()), 1L, Long::sum);
+        }
+        if (outcome.gap() != null) {
+            gaps.merge(outcome.gap(), 1L, Long::sum);
+        }
+        if (outcome.finding() != null) {
+            findings.add(outcome.finding());
+        }
+        unreadSince = Math.min(unreadSince, outcome.unreadSince());
+    }
+
+    /** @param end the time up to which rows were looked for */
+    VerifyReport report(String source, TimeWindow window, long end, long recordsRead) {
+        List<String> lines = new ArrayList<>();
+        notes.forEach((note, rows) -> lines.add("%s of %s: %s".formatted(rows(rows), note.channel(), note.text())));
+        lines.addAll(remarks);
+        List<Gap> counted = new ArrayList<>();
+        gaps.forEach(
+                (gap, rows) -> counted.add(rows == 0 ? gap : new Gap(rows(rows) + ": " + gap.text(), gap.isLasting())));
+        findings.sort(Comparator.comparing(Finding::since).thenComparing(Finding::id));
+        return new VerifyReport(
+                source,
+                window,
+                counts,
+                List.copyOf(findings),
+                counted,
+                lines,
+                Instant.ofEpochMilli(Math.min(end, unreadSince)),
+                recordsRead);
+    }
+
+    private static String rows(long count) {
+        return count == 1 ? "1 row" : "%,d rows".formatted(count);
+    }
+}

@@ -1,0 +1,364 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.broker.DeadLetterIds;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.RecordedDestinations;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RawRecord;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.StoredRow;
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.CommitTime;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.VerbatimHeaders;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredValues;
+import io.tailrace.operations.verify.Fact.Kind;
+import io.tailrace.operations.verify.VerifyReport.Gap;
+import io.tailrace.operations.verify.WindowReader.Coverage;
+import io.tailrace.operations.verify.WindowReader.Range;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
+
+/**
+ * Turns the topics of one source into facts.
+ *
+ * <p>Rows move while the topics are read, so the order matters. The groups' offsets come first. The topics follow in
+ * the direction in which rows travel, and each one's end is taken only when its turn comes. A row leaves one place and
+ * reaches the next in one transaction, or before an offset is committed. So a row that has left a topic that was
+ * already read is found in a later one, or in a record beyond the offsets. Single use.
+ */
+final class TopicEvidence {
+
+    /** Stands in for the row id, which a tombstone of the changelog lacks. */
+    private static final UUID NO_ID = new UUID(0, 0);
+
+    private final TailraceConfig config;
+    private final Topics topics;
+    private final String ceSource;
+    private final String rawEvents;
+    private final WindowReader reader;
+    private final Look look;
+    private final Destinations destinations;
+    private final Map<String, Coverage> coverage = new HashMap<>();
+
+    /** By channel, the first reason why a row that Kafka holds might not have been seen. */
+    private final Map<String, Gap> blindSpots = new HashMap<>();
+
+    private final Map<String, Map<TopicPartition, Long>> finishedByExecutors = new HashMap<>();
+    private final Map<String, SubscriptionHistory> histories = new LinkedHashMap<>();
+    private final Map<String, Long> foreignRecords = new TreeMap<>();
+
+    TopicEvidence(TailraceConfig config, WindowReader reader, Look look, Destinations destinations) {
+        this.config = config;
+        this.topics = config.topicNames();
+        this.ceSource = config.ceSource();
+        this.rawEvents = topics.rawEvents();
+        this.reader = reader;
+        this.look = look;
+        this.destinations = destinations;
+        config.subscriptions()
+                .forEach(each -> histories.put(each.name(), new SubscriptionHistory(each, group(each.name()))));
+    }
+
+    void read() {
+        Map<TopicPartition, Long> routed = reader.finishedBy(config.namespace().routerApplicationId());
+        List<String> handled = config.channels().stream()
+                .filter(each -> !each.equals(Topics.EVENTS))
+                .toList();
+        handled.forEach(channel -> finishedByExecutors.put(channel, readOffsets(channel)));
+
+        readRaw(rawEvents, Topics.EVENTS, routed);
+        readRaw(topics.rawCommands(), Topics.COMMANDS, routed);
+        readStore(StoredRowPrefix.changelog(config.namespace()), this::waitingRow);
+        readStore(config.namespace().routerApplicationId() + "-due-changelog", this::scheduledCommand);
+        config.channels().forEach(this::readDeadLetters);
+        config.channels().forEach(channel -> readUnread(topics.retry(channel), channel, routed));
+        readUnread(topics.commands(), Topics.COMMANDS, finishedBy(Topics.COMMANDS));
+        handled.forEach(channel -> readUnread(topics.redelivery(channel), channel, finishedBy(channel)));
+        readOperations();
+        readAuditFeed();
+        destinations.all().forEach(this::readDestination);
+    }
+
+    Coverage coverageOf(String topic) {
+        return coverage.getOrDefault(topic, Coverage.NO_TOPIC);
+    }
+
+    Optional<Gap> blindSpot(String channel) {
+        return Optional.ofNullable(blindSpots.get(channel));
+    }
+
+    /** The offsets below which the executors of a channel had finished before any topic was read. */
+    Map<TopicPartition, Long> finishedBy(String channel) {
+        return finishedByExecutors.getOrDefault(channel, Map.of());
+    }
+
+    Map<String, SubscriptionHistory> subscriptions() {
+        return histories;
+    }
+
+    /** The number of records without a row id in each destination. */
+    Map<String, Long> foreignRecords() {
+        return foreignRecords;
+    }
+
+    private String group(String channel) {
+        return config.namespace().executorGroup(channel, config.source().name());
+    }
+
+    private Map<TopicPartition, Long> readOffsets(String channel) {
+        try {
+            return reader.finishedBy(group(channel));
+        } catch (AuthorizationException e) {
+            blindSpots.put(
+                    channel,
+                    new Gap("group %s may not be described. Grant Describe on it".formatted(group(channel)), true));
+            return Map.of();
+        }
+    }
+
+    private void read(Range range, List<String> heldChannels, Consumer<ConsumerRecord<byte[], byte[]>> visitor) {
+        Coverage result = reader.read(range, visitor);
+        coverage.put(range.topic(), result);
+        if (result.since() == Long.MAX_VALUE) {
+            heldChannels.forEach(channel -> blindSpots.putIfAbsent(channel, result.gap()));
+        }
+    }
+
+    private Range window(String topic, boolean keepsRows) {
+        return new Range(topic, look.readFrom(), Map.of(), keepsRows);
+    }
+
+    private void readRaw(String topic, String channel, Map<TopicPartition, Long> routed) {
+        // The raw commands also carry the actions on inbox rows.
+        read(
+                window(topic, true),
+                channel.equals(Topics.EVENTS) ? List.of(channel) : List.copyOf(finishedByExecutors.keySet()),
+                record -> {
+                    Headers headers = KafkaHeaders.fromKafka(record.headers());
+                    boolean isAction =
+                            headers.kind().filter(RecordKind.CONTROL::equals).isPresent();
+                    if (!isAction) {
+                        Kind kind = headers.text(VerbatimHeaders.TOPIC).isPresent() ? Kind.RAW_MOVED : Kind.RAW;
+                        fact(kind, channel, record, headers).ifPresent(fact -> {
+                            look.add(fact.withDigest(contentDigest(fact, record)));
+                            if (channel.equals(Topics.EVENTS)) {
+                                destinations.of(fact);
+                            }
+                        });
+                    }
+                    if (record.offset() >= routed.getOrDefault(new TopicPartition(topic, record.partition()), 0L)) {
+                        String target =
+                                isAction ? headers.text(HeaderName.SUBSCRIPTION).orElse(channel) : channel;
+                        fact(Kind.UNREAD, target, record, headers).ifPresent(look::add);
+                    }
+                });
+    }
+
+    /** A tombstone names no row, so the changelog is first sorted by its own keys. */
+    private void readStore(String topic, Function<ConsumerRecord<byte[], byte[]>, Optional<Fact>> decoder) {
+        try (Ledger changes = new Ledger(Fact::digest, Ledger.MEMORY_BYTES)) {
+            read(window(topic, false), config.channels(), record -> {
+                if (record.key() != null) {
+                    Optional<Fact> stored = record.value() == null ? Optional.empty() : decoder.apply(record);
+                    long key = UUID.nameUUIDFromBytes(record.key()).getMostSignificantBits() + record.partition();
+                    changes.add(stored.orElseGet(() -> Fact.of(NO_ID, Kind.RELEASED, "", "", 0))
+                            .withDigest(key));
+                }
+            });
+            changes.drain(facts -> {
+                Map<Long, Fact> last = new HashMap<>();
+                facts.forEach(fact -> last.put(fact.digest(), fact));
+                last.values().stream()
+                        .filter(fact -> fact.kind() == Kind.STORED)
+                        .forEach(look::add);
+            });
+        }
+    }
+
+    private Optional<Fact> waitingRow(ConsumerRecord<byte[], byte[]> record) {
+        String channel = StoredValues.changelogKey(record, LaneKey::read).channel();
+        StoredRow row = StoredValues.changelogValue(record, StoredRow::read);
+        // A lane only awaits the reply for a dispatched row, and a stopped row leaves it only by its dead letter.
+        if (row.prefix().state() != RowState.WAITING) {
+            return Optional.empty();
+        }
+        Headers headers =
+                row.record().headers().with(HeaderName.SEQ, row.prefix().place().text());
+        return fact(Kind.STORED, channel, record, headers);
+    }
+
+    /** After its format version, the value holds the command's record, or nothing for the timer of a lane. */
+    private Optional<Fact> scheduledCommand(ConsumerRecord<byte[], byte[]> record) {
+        return StoredValues.changelogValue(
+                record,
+                in -> in.readVersion(1, "a scheduled command").isAtEnd()
+                        ? Optional.empty()
+                        : fact(
+                                Kind.STORED,
+                                Topics.COMMANDS,
+                                record,
+                                RawRecord.read(in).headers()));
+    }
+
+    private void readDeadLetters(String channel) {
+        read(window(topics.deadLetters(channel), false), List.of(channel), record -> {
+            Headers headers = KafkaHeaders.fromKafka(record.headers());
+            if (record.value() != null) {
+                fact(Kind.DEAD_LETTER, channel, record, headers).ifPresent(look::add);
+            } else if (record.key() != null) {
+                // A tombstone has its row id in the key. One of release 0.1.0 has no headers.
+                Headers named = headers.toBuilder()
+                        .put(
+                                HeaderName.CE_ID,
+                                DeadLetterIds.rowId(Bytes.of(record.key()).utf8()))
+                        .put(
+                                HeaderName.CE_SOURCE,
+                                headers.text(HeaderName.CE_SOURCE).orElse(ceSource))
+                        .build();
+                fact(Kind.TOMBSTONE, channel, record, named).ifPresent(look::add);
+            }
+        });
+    }
+
+    private void readUnread(String topic, String channel, Map<TopicPartition, Long> finished) {
+        read(new Range(topic, look.readFrom(), finished, false), List.of(channel), record -> {
+            Headers headers = KafkaHeaders.fromKafka(record.headers());
+            // The other records of the events' retry topic are notices, which deliver nothing.
+            if (!channel.equals(Topics.EVENTS)
+                    || headers.kind().filter(RecordKind.REPLAY::equals).isPresent()) {
+                fact(Kind.UNREAD, channel, record, headers).ifPresent(look::add);
+            }
+        });
+    }
+
+    /** The topic is compacted and small, and says since when subscriptions exist, so all of it is read. */
+    private void readOperations() {
+        String accepted = VerifyRecords.acceptedPrefix(config);
+        read(new Range(topics.operations(), 0, Map.of(), false), config.channels(), record -> {
+            if (record.key() == null || record.value() == null) {
+                return;
+            }
+            String key = Bytes.of(record.key()).utf8();
+            if (key.startsWith(accepted)) {
+                String[] parts = key.substring(accepted.length()).split("/", 2);
+                addNote(parts[0], Kind.ACCEPTED, parts[parts.length - 1], record);
+            } else if (key.startsWith(RecordedDestinations.PREFIX)) {
+                // An event without an audit record may have followed an earlier route. That is rare, so only suspects
+                // are sought there.
+                if (!look.isFirst()) {
+                    destinations.add(key.substring(RecordedDestinations.PREFIX.length()));
+                }
+            } else if (key.startsWith("cleared/" + Topics.EVENTS + "/")) {
+                addNote(DeadLetterIds.rowId(key.split("/", -1)[2]), Kind.CLEARED, "", record);
+            } else {
+                String value = Bytes.of(record.value()).utf8();
+                histories.values().forEach(history -> history.add(key, value, record.timestamp()));
+            }
+        });
+    }
+
+    private void addNote(String rowId, Kind kind, String name, ConsumerRecord<byte[], byte[]> record) {
+        if (record.timestamp() >= look.readFrom()) {
+            OperatorDatabase.parseUuid(rowId)
+                    .ifPresent(id -> look.add(Fact.of(id, kind, Topics.EVENTS, name, record.timestamp())));
+        }
+    }
+
+    /** The audit feed only says where to look. It never proves a delivery. */
+    private void readAuditFeed() {
+        read(window(topics.auditFeed(), false), List.of(Topics.EVENTS), record -> {
+            Headers headers = KafkaHeaders.fromKafka(record.headers());
+            String named = headers.text(HeaderName.DESTINATION).orElse("");
+            if (!named.isEmpty() && record.key() != null) {
+                fact(Kind.AUDIT, Topics.EVENTS, record, headers).ifPresent(fact -> {
+                    int rawPartition = KeyPartitions.partitionFor(
+                            record.key(), config.topics().partitions());
+                    look.add(fact.at(
+                            named,
+                            rawPartition,
+                            headers.place(HeaderName.SEQ).map(Place::offset).orElse(-1L)));
+                    destinations.of(fact);
+                    List.of(named.split(",", -1)).forEach(destinations::add);
+                });
+            }
+        });
+    }
+
+    private void readDestination(String topic) {
+        read(window(topic, true), List.of(), record -> {
+            Headers headers = KafkaHeaders.fromKafka(record.headers());
+            if (headers.text(HeaderName.CE_ID).isEmpty() && look.contains(record.timestamp())) {
+                foreignRecords.merge(topic, 1L, Long::sum);
+            }
+            boolean isResent = headers.text(HeaderName.LATE).isPresent()
+                    && headers.text(HeaderName.REPLAY_ID).isEmpty();
+            fact(isResent ? Kind.RESENT_COPY : Kind.COPY, Topics.EVENTS, record, headers)
+                    .ifPresent(fact -> look.add(fact.withDigest(contentDigest(fact, record))));
+        });
+    }
+
+    /** Empty if the record is about another source, or about a row that this look leaves out. */
+    private Optional<Fact> fact(Kind kind, String channel, ConsumerRecord<byte[], byte[]> record, Headers headers) {
+        return headers.text(HeaderName.CE_SOURCE)
+                .filter(ceSource::equals)
+                .flatMap(any -> headers.text(HeaderName.CE_ID))
+                .flatMap(OperatorDatabase::parseUuid)
+                .filter(look::includes)
+                .map(id -> {
+                    String name = headers.text(HeaderName.CE_TYPE).orElse("");
+                    String key = headers.text(HeaderName.CE_PARTITIONKEY).orElse("");
+                    return new Fact(
+                            id,
+                            kind,
+                            channel,
+                            name,
+                            look.version(name, headers.intValue(HeaderName.CE_EVENTVERSION)),
+                            look.printable(key),
+                            identity(headers, key, record),
+                            record.topic(),
+                            record.partition(),
+                            record.offset(),
+                            record.timestamp(),
+                            CommitTime.of(headers).orElse(record.timestamp()),
+                            headers.longValue(HeaderName.XID).orElse(0),
+                            0);
+                });
+    }
+
+    /** A place is unique within a raw partition, which the key determines. A raw record has only the epoch. */
+    private long identity(Headers headers, String key, ConsumerRecord<byte[], byte[]> record) {
+        boolean isRaw = record.topic().equals(rawEvents);
+        return headers.text(HeaderName.SEQ)
+                .flatMap(seq -> Place.parse(isRaw ? seq + ":" + record.offset() : seq))
+                .map(place -> (place.packed() * 0x9E3779B97F4A7C15L + key.hashCode()) | Long.MIN_VALUE)
+                .orElse(Fact.ANY);
+    }
+
+    private static long contentDigest(Fact fact, ConsumerRecord<byte[], byte[]> record) {
+        CRC32C checksum = new CRC32C();
+        Stream.of(record.key(), record.value()).filter(Objects::nonNull).forEach(checksum::update);
+        return ((long) fact.name().hashCode() << Integer.SIZE) | checksum.getValue();
+    }
+}

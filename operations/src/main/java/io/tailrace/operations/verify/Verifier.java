@@ -1,0 +1,232 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.broker.KafkaErrors;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.verify.VerifyReport.Gap;
+import java.io.UncheckedIOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
+
+/**
+ * Accounts for each row that one source inserted, captured or delivered in a time window. It changes nothing, and the
+ * parts may run, lag or be down meanwhile.
+ *
+ * <p>A row is missing only if the responsible part has provably passed it, and two looks find it nowhere. Its age never
+ * decides. Each look reads the tables, then the topics, then the state of commands and inbox rows. Not thread-safe.
+ */
+public final class Verifier {
+
+    /** Lets the newest rows reach Kafka, so that a healthy system rarely needs a second look. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
+
+    private static final Gap OTHER_IDS = new Gap(
+            "the outbox has ids that are not ordered by time, and only its last pages were searched for such events that the engine did not capture. Add --scan to read the whole table",
+            true);
+
+    private final TailraceConfig config;
+    private final OperatorDatabase database;
+    private final InstantSource clock;
+    private final Progress progress;
+
+    /**
+     * @param config restricted to one source
+     * @param progress receives a line for each stage, and every two seconds within a long one
+     */
+    public Verifier(TailraceConfig config, InstantSource clock, Consumer<String> progress) {
+        this.config = config;
+        this.database = new OperatorDatabase(config.source());
+        this.clock = clock;
+        this.progress = new Progress(progress);
+    }
+
+    /**
+     * A server that fails ends the verification with a gap, not with an exception.
+     *
+     * @throws InterruptException if the thread is interrupted
+     */
+    public VerifyReport run(VerifyRequest request) {
+        Tally tally = new Tally(config.channels());
+        long now = clock.millis();
+        long since = retained(millis(request.window().since()), now, tally);
+        long until = millis(request.window().until());
+        long records = 0;
+        long end = Math.min(now, until);
+        try (WindowReader reader = new WindowReader(config.kafka(), request.patience(), clock, progress)) {
+            try (Look first = new Look(since, until, null)) {
+                lookAtAll(first, request, reader, tally);
+            }
+            if (!tally.suspects().isEmpty()) {
+                try (Look second = new Look(since, until, tally.suspects())) {
+                    lookAgain(second, request, reader, tally);
+                }
+            }
+            records = reader.recordsRead();
+        } catch (InterruptException e) {
+            throw e;
+        } catch (KafkaException | OperationFailedException | UncheckedIOException e) {
+            tally.add(new Gap("the verification ended early, so its counts are incomplete: " + describe(e), false));
+            end = since;
+        }
+        return tally.report(config.source().name(), request.window(), end, records);
+    }
+
+    /** Returns the start of the longest window, within the given one, whose raw records are at most this many. */
+    public Instant shorten(Instant since, long maxRecords) {
+        List<String> raw =
+                List.of(config.topicNames().rawEvents(), config.topicNames().rawCommands());
+        try (WindowReader reader = new WindowReader(config.kafka(), Duration.ZERO, clock, progress)) {
+            long now = clock.millis();
+            long length = now - since.toEpochMilli();
+            if (reader.countSince(raw, now - length) <= maxRecords) {
+                return since;
+            }
+            do {
+                length = length * 3 / 4;
+            } while (length > 0 && reader.countSince(raw, now - length) > maxRecords);
+            return Instant.ofEpochMilli(now - length);
+        }
+    }
+
+    private void lookAtAll(Look look, VerifyRequest request, WindowReader reader, Tally tally) {
+        Destinations destinations = new Destinations(config, request);
+        progress.stage("reading the tables of " + config.source().name());
+        withTables(tables -> {
+            if (!tables.readEvents(look, clock.millis(), request.scanBytes(), row -> addRow(row, look, destinations))) {
+                tally.add(OTHER_IDS);
+            }
+            if (!tables.readCommands(look, request.scanBytes())) {
+                tally.remark(
+                        "only the last %d MiB of the command table were searched for commands that the engine did not capture. Upkeep dispatches any others once they are 15 minutes overdue; --scan finds them now"
+                                .formatted(request.scanBytes() >> 20));
+            }
+            tables.movedTableProblems().forEach(problem -> tally.add(new Gap(problem, true)));
+            return tables.awaitEngine(SETTLE_TIME);
+        });
+        // A row that the engine has not reached becomes a suspect. Only then is it worth waiting for the engine.
+        TopicEvidence topics = judge(look, reader, destinations, true, tally);
+        topics.foreignRecords()
+                .forEach((topic, count) -> tally.remark(
+                        "%s has %,d records without a ce_id, which were not judged".formatted(topic, count)));
+    }
+
+    private void lookAgain(Look look, VerifyRequest request, WindowReader reader, Tally tally) {
+        Destinations destinations = new Destinations(config, request);
+        progress.stage("looking again at the ids that seem wrong: %,d"
+                .formatted(tally.suspects().size()));
+        boolean hasEnginePassed = withTables(tables -> {
+            tables.readById(look, tally.suspects(), row -> addRow(row, look, destinations));
+            return !tally.needsEngine() || tables.awaitEngineTwice(request.patience());
+        });
+        judge(look, reader, destinations, hasEnginePassed, tally);
+    }
+
+    private static void addRow(Fact row, Look look, Destinations destinations) {
+        look.add(row);
+        if (row.channel().equals(Topics.EVENTS)) {
+            destinations.of(row);
+        }
+    }
+
+    private TopicEvidence judge(
+            Look look, WindowReader reader, Destinations destinations, boolean hasEnginePassed, Tally tally) {
+        progress.stage("reading the topics");
+        TopicEvidence topics = new TopicEvidence(config, reader, look, destinations);
+        topics.read();
+        // A topic that cannot be read may hide a double, or rows that nothing else names.
+        config.channels().forEach(channel -> topics.blindSpot(channel).ifPresent(tally::add));
+        EventJudge events =
+                new EventJudge(look, topics, destinations, config.topicNames().rawEvents(), hasEnginePassed);
+        HandlerJudge handlers =
+                new HandlerJudge(look, topics, config.topicNames().rawCommands(), hasEnginePassed);
+        progress.stage("comparing");
+        LongAdder judged = new LongAdder();
+        return withTables(tables -> {
+            look.drain(facts -> {
+                Map<UUID, List<Fact>> byId = facts.stream().collect(Collectors.groupingBy(Fact::id));
+                judgeBatch(byId, tables, events, handlers)
+                        .forEach((id, outcomes) ->
+                                tally.add(look, id, outcomes, accepted(byId.getOrDefault(id, List.of()))));
+                judged.add(byId.size());
+                progress.tick(() -> "%,d ids".formatted(judged.sum()));
+            });
+            return topics;
+        });
+    }
+
+    private Map<UUID, List<Outcome>> judgeBatch(
+            Map<UUID, List<Fact>> byId, Tables tables, EventJudge events, HandlerJudge handlers) throws SQLException {
+        Map<UUID, List<Outcome>> outcomes = new HashMap<>();
+        byId.forEach((id, facts) -> outcomes.put(
+                id,
+                new ArrayList<>(events.judge(facts.stream()
+                        .filter(fact -> fact.channel().equals(Topics.EVENTS))
+                        .toList()))));
+        for (String channel : config.channels()) {
+            if (!channel.equals(Topics.EVENTS)) {
+                Map<UUID, Fact> subjects = new HashMap<>();
+                byId.forEach((id, facts) -> handlers.subject(channel, facts).ifPresent(fact -> subjects.put(id, fact)));
+                Map<UUID, Tables.HandledRow> rows = tables.states(channel, subjects.keySet());
+                subjects.forEach((id, subject) -> Objects.requireNonNull(outcomes.get(id))
+                        .add(handlers.judge(channel, subject, byId.getOrDefault(id, List.of()), rows.get(id))));
+            }
+        }
+        return outcomes;
+    }
+
+    private static Set<String> accepted(List<Fact> facts) {
+        return Fact.select(facts, Fact.Kind.ACCEPTED).stream().map(Fact::name).collect(Collectors.toSet());
+    }
+
+    private interface TableWork<T> {
+        T apply(Tables tables) throws SQLException;
+    }
+
+    /** Each stage has a connection of its own, so that none is idle while the topics are read. */
+    private <T> T withTables(TableWork<T> work) {
+        return database.call("reading the tables", connection -> work.apply(new Tables(connection, config, progress)));
+    }
+
+    /** An inbox row that was purged would look like an event that was skipped. The margin allows for a long run. */
+    private long retained(long since, long now, Tally tally) {
+        Duration retention = config.retention().done();
+        long oldest = now - retention.toMillis() / 20 * 19;
+        if (retention.isZero() || since >= oldest) {
+            return since;
+        }
+        tally.remark("the window begins at %s, because older rows may have been purged (retention.done)"
+                .formatted(Instant.ofEpochMilli(oldest).truncatedTo(ChronoUnit.SECONDS)));
+        return oldest;
+    }
+
+    private static long millis(Instant instant) {
+        return instant.isBefore(Instant.EPOCH)
+                ? 0
+                : instant.getEpochSecond() > Integer.MAX_VALUE * 100L ? Long.MAX_VALUE : instant.toEpochMilli();
+    }
+
+    private String describe(RuntimeException error) {
+        if (error instanceof UncheckedIOException) {
+            return "cannot write to %s (%s). Make room there, or choose a shorter window"
+                    .formatted(System.getProperty("java.io.tmpdir"), error.getMessage());
+        }
+        return error.getMessage() + KafkaErrors.advice(error);
+    }
+}

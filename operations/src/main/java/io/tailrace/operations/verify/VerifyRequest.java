@@ -1,0 +1,34 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.operations.TimeWindow;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Set;
+
+/**
+ * What a verification covers, and how much it may wait and read.
+ *
+ * @param window selects the rows that were inserted, captured or delivered in it
+ * @param routes as the routers have them now
+ * @param alsoTopics further destinations to search
+ * @param patience how long to wait for the engine, and for an open Kafka transaction
+ * @param scanBytes how much of a table to read for rows that no index finds
+ */
+public record VerifyRequest(
+        TimeWindow window, RoutesConfig routes, Set<String> alsoTopics, Duration patience, long scanBytes) {
+
+    public static final Duration DEFAULT_PATIENCE = Duration.ofSeconds(30);
+    public static final long DEFAULT_SCAN_BYTES = 256L << 20;
+
+    public VerifyRequest {
+
+        alsoTopics = Set.copyOf(alsoTopics);
+    }
+
+    /** Covers all rows since an instant, with the default limits. */
+    public static VerifyRequest since(Instant since, RoutesConfig routes) {
+        return new VerifyRequest(
+                new TimeWindow(since, Instant.MAX), routes, Set.of(), DEFAULT_PATIENCE, DEFAULT_SCAN_BYTES);
+    }
+}
