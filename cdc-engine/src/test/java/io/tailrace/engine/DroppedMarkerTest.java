@@ -136,6 +136,7 @@ class DroppedMarkerTest {
     }
 
     @Test
+    @Tag("long")
     void rowsWhoseCommitMarkerWasDroppedAreNotAborted(Stack stack) throws SQLException {
         TailraceConfig config = prepare(stack);
         try (Outage outage = new Outage(stack, config, config.topicNames().rawEvents(), PublishStep.AFTER_COMMIT)) {

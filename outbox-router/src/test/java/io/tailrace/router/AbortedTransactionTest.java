@@ -173,7 +173,12 @@ class AbortedTransactionTest {
                         id))
                 .with(new KafkaConfig(
                         stack.bootstrapServers(),
-                        Map.of("producer.interceptor.classes", MisdirectedSend.class.getName())));
+                        Map.of(
+                                "producer.interceptor.classes",
+                                MisdirectedSend.class.getName(),
+                                // A frozen router must hold up its rebalance for as long as the test needs.
+                                "max.poll.interval.ms",
+                                "600000")));
         OutboxRouter router = new OutboxRouter(config, new SimpleMeterRegistry(), clock);
         routers.add(router);
         router.start();
