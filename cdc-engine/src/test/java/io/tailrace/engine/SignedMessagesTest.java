@@ -3,13 +3,22 @@ package io.tailrace.engine;
 import static io.tailrace.engine.EngineFixture.header;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.engine.publish.BatchListener;
+import io.tailrace.engine.publish.BatchListener.PublishStep;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
@@ -80,6 +89,41 @@ class SignedMessagesTest {
             assertThat(stack.reader().awaitCount(3, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
                     .allSatisfy(record ->
                             assertThat(header(record, "tailrace-reason")).isEqualTo("null"));
+        }
+    }
+
+    @Test
+    void restartBetweenSignatureAndMessageRefusesNothing(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        stack.execute("SELECT tailrace.emit('a.b', 'k', to_json(n)) FROM generate_series(1, 3) n");
+        // Each batch holds one change, so the commit after the first event is that of the second signature.
+        TailraceConfig config = EngineFixture.config(
+                stack.namespace(),
+                stack.database(),
+                stack.postgres().port(),
+                stack.bootstrapServers(),
+                TableNames.DEFAULT,
+                1);
+        AtomicInteger commits = new AtomicInteger();
+        BatchListener failOnce = (step, rows) -> {
+            if (step == PublishStep.AFTER_COMMIT && (rows > 0 || commits.get() > 0) && commits.incrementAndGet() == 2) {
+                throw new IllegalStateException("ends the run after a signature");
+            }
+        };
+        MeterRegistry registry = new SimpleMeterRegistry();
+        try (CdcEngine engine = new CdcEngine(
+                config, registry, Clock.systemUTC(), new EngineHooks(() -> {}, failOnce, Optional.empty()))) {
+            engine.start();
+
+            assertThat(stack.reader()
+                            .awaitCount(
+                                    3,
+                                    EngineFixture.TIMEOUT,
+                                    config.topicNames().rawEvents()))
+                    .extracting(record -> TopicReader.text(record.value()))
+                    .containsExactly("1", "2", "3");
+            assertThat(registry.get("tailrace.engine.restarts").counter().count())
+                    .isPositive();
         }
     }
 
