@@ -103,7 +103,6 @@ final class WalInterceptor {
         return value;
     }
 
-    @SuppressWarnings("ReferenceEquality") // The rows of a transaction share one instance.
     private WalLocation locationOf(ReplicationMessage message, long lsn) {
         recordCommitTime(message);
         return new WalLocation(commitLsn, message.getTransactionId().orElse(0), lsn, commitMicros);
