@@ -103,7 +103,8 @@ class RestoredSnapshotTest {
                 throw new IllegalStateException("the rest of the transaction is not published");
             }
         })) {
-            execute(server.jdbcUrl(DATABASE), insert());
+            // The message of another tool lies between the previous commit and the transaction.
+            execute(server.jdbcUrl(DATABASE), "SELECT pg_logical_emit_message(false, 'other', 'x')", insert());
             engine.start();
             stack.reader()
                     .await(
