@@ -158,6 +158,83 @@ class MovedTableCheckTest {
         }
     }
 
+    @Test
+    @Tag("ci")
+    void renameIsNamedAlthoughViewKeepsTheOldNameAndRetiringItCanBeUndone(Stack stack) throws Exception {
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
+            DebeziumWorker.stopped(stack, directory).moveByAdvancingSlot(pipeline);
+            stack.execute("ALTER TABLE events RENAME TO renamed; CREATE VIEW events AS TABLE renamed");
+            assertThat(problems(stack)).singleElement().asString().contains("tailrace db attach public.renamed");
+
+            String undo = "db attach public.renamed --replaces public.events";
+            assertThat(pipeline.run("db retire renamed")).contains("public.events any more", undo);
+            pipeline.run(undo);
+            assertCopiesOnce(stack, "events");
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void backupDoesNotKeepTableFromBeingAttached(Stack stack) throws Exception {
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings);
+                Connection backup = stack.connect()) {
+            DebeziumWorker.stopped(stack, directory).moveByAdvancingSlot(pipeline);
+            stack.execute("ALTER TABLE events DISABLE TRIGGER ALL");
+            // The locks of pg_dump.
+            Sql.run(backup, "BEGIN; LOCK events, tailrace.moved_table, tailrace.outbox IN ACCESS SHARE MODE");
+
+            attach(stack, "events");
+
+            assertCopiesOnce(stack, "events");
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void replacingHealthyTableSaysWhichRowsAreNotPublished(Stack stack) throws Exception {
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
+            DebeziumWorker.stopped(stack, directory).moveByAdvancingSlot(pipeline);
+            stack.execute("CREATE TABLE successor (LIKE events INCLUDING ALL)");
+
+            assertThat(pipeline.run("db attach successor --replaces events"))
+                    .contains("no longer those of public.events", "may be missing");
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void retiringNeedsNoRightOnTheApplicationsSchema(Stack stack) throws Exception {
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings);
+                Connection connection = stack.connect()) {
+            DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
+            debezium.moveByAdvancingSlot(pipeline);
+            Sql.run(connection, """
+                    CREATE ROLE %1$s; CREATE SCHEMA app; ALTER TABLE events SET SCHEMA app;
+                    ALTER SCHEMA tailrace OWNER TO %1$s; ALTER TABLE tailrace.outbox OWNER TO %1$s;
+                    ALTER TABLE tailrace.moved_table OWNER TO %1$s""".formatted(debezium.slot("owner")));
+            attach(stack, "app.events");
+            Sql.run(connection, "SET ROLE " + debezium.slot("owner"));
+
+            new MovedTableAdmin(connection, TABLES).retire("app.events");
+
+            assertThat(copiesOfInsert(stack, "app.events")).isZero();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void connectorWithHeartbeatTableIsToldTheWayOn(Stack stack) throws Exception {
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
+            String dryRun = DebeziumWorker.stopped(stack, directory).moveIn("events") + " --dry-run";
+            stack.execute("CREATE TABLE beat (id int PRIMARY KEY); ALTER PUBLICATION events ADD TABLE beat");
+
+            assertThatThrownBy(() -> pipeline.run(dryRun + " --set table.include.list=public.events,public.beat"))
+                    .hasMessageContaining("add --set table.include.list=<outbox table>");
+            assertThat(pipeline.run(dryRun + " --set table.include.list=public.events"))
+                    .contains("would add trigger");
+        }
+    }
+
     private static List<String> problems(Stack stack) throws SQLException {
         try (Connection connection = stack.connect()) {
             return MovedTableCheck.problems(connection, TABLES);

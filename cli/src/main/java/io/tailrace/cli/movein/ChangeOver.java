@@ -107,7 +107,8 @@ public final class ChangeOver {
         trigger.inTransaction(table.qualified(), this::install);
         Optional<String> awaited = Sql.first(
                 connection,
-                "SELECT awaited_lsn FROM " + definitions + " WHERE slot = ? AND awaited_lsn IS NOT NULL",
+                "SELECT awaited_lsn FROM " + definitions
+                        + " WHERE slot = ? AND awaited_lsn IS NOT NULL ORDER BY 1 DESC",
                 row -> row.getString(1),
                 connector.slot());
         if (awaited.isPresent()) {

@@ -58,8 +58,10 @@ public final class MovedTableAdmin {
         MovedTable definition = table.redefine(connection, storedDefinition(before));
         trigger.inTransaction(
                 table.qualified(), () -> trigger.install(table, before.slot(), definition, Optional.of(before)));
-        List<String> lines = new ArrayList<>(List.of("Tailrace publishes new rows of " + table.qualified()));
-        if (before.problem().isPresent() || before.carrier().isEmpty()) {
+        Optional<String> replaced = before.carrier().filter(carrier -> !carrier.equals(table.qualified()));
+        List<String> lines = new ArrayList<>(List.of("Tailrace publishes new rows of " + table.qualified()
+                + replaced.map(carrier -> ", and no longer those of " + carrier).orElse("")));
+        if (before.problem().isPresent() || before.carrier().isEmpty() || replaced.isPresent()) {
             lines.add(MISSED_ROWS);
         }
         return lines;
@@ -71,8 +73,11 @@ public final class MovedTableAdmin {
         Sql.run(connection, "SET search_path = pg_catalog, pg_temp");
         requireOwner(tables.qualified(tables.outbox()));
         trigger.inTransaction(status.table(), () -> trigger.remove(status));
-        return "Tailrace neither publishes nor checks %1$s any more. To undo this, run tailrace db attach %1$s"
-                .formatted(status.carrier().orElse(status.table()));
+        String text = status.carrier().orElse(status.table()).equals(status.table())
+                ? "%1$s any more. To undo this, run tailrace db attach %1$s"
+                : "%2$s or %1$s any more. To undo this, run tailrace db attach %2$s --replaces %1$s";
+        return "Tailrace neither publishes nor checks "
+                + text.formatted(status.table(), status.carrier().orElse(""));
     }
 
     /** Returns a notice for each slot and publication that a move has left for the operator to drop. */
@@ -104,8 +109,11 @@ public final class MovedTableAdmin {
 
     /** A table that was dropped cannot be looked up in the search path, so its name is taken as given, or in public. */
     private MovedTableStatus status(String name) throws SQLException {
-        Optional<MovedTableStatus> status =
-                trigger.status(find(name).map(OutboxTable::qualified).orElse(name));
+        // As given first, because looking a name up needs USAGE on the application's schema.
+        Optional<MovedTableStatus> status = trigger.status(name);
+        if (status.isEmpty()) {
+            status = trigger.status(find(name).map(OutboxTable::qualified).orElse(name));
+        }
         if (status.isEmpty() && !name.contains(".")) {
             status = trigger.status("public." + name);
         }

@@ -53,17 +53,14 @@ final class MovedTrigger {
         try {
             // Inserts queue behind a waiting lock.
             Sql.run(connection, "SET LOCAL lock_timeout = '2s'");
-            Sql.run(connection, """
-                    CREATE TABLE IF NOT EXISTS %1$s (id uuid PRIMARY KEY, slot text NOT NULL, definition text NOT NULL, awaited_lsn pg_lsn);
-                    ALTER TABLE %1$s OWNER TO %2$s, ADD IF NOT EXISTS table_name text, ADD IF NOT EXISTS state text;
-                    GRANT SELECT ON %1$s TO PUBLIC""".formatted(definitions, outboxOwner()));
+            prepareDefinitions();
             change.run();
             connection.commit();
         } catch (SQLException e) {
             if (LOCK_TIMEOUT.equals(e.getSQLState())) {
                 throw new VerbFailedException(
-                        "An open transaction holds a lock on %s. Nothing was changed; repeat the command."
-                                .formatted(table));
+                        "An open transaction holds a lock on %s or %s. Nothing was changed; repeat the command."
+                                .formatted(table, definitions));
             }
             throw e;
         }
@@ -114,6 +111,19 @@ final class MovedTrigger {
         setState(status.definitions(), "replaced", status.table());
         setState(status.currentDefinition().map(List::of).orElse(status.definitions()), "retired", status.table());
         dropFunctions(status, "");
+    }
+
+    /** Only if needed, because ALTER TABLE waits for every reader, such as a running pg_dump. */
+    private void prepareDefinitions() throws SQLException {
+        if (!Sql.isTrue(
+                connection,
+                "SELECT true FROM pg_attribute WHERE attrelid = to_regclass(?) AND attname = 'state'",
+                definitions)) {
+            Sql.run(connection, """
+                    CREATE TABLE IF NOT EXISTS %1$s (id uuid PRIMARY KEY, slot text NOT NULL, definition text NOT NULL, awaited_lsn pg_lsn);
+                    ALTER TABLE %1$s OWNER TO %2$s, ADD IF NOT EXISTS table_name text, ADD IF NOT EXISTS state text;
+                    GRANT SELECT ON %1$s TO PUBLIC""".formatted(definitions, outboxOwner()));
+        }
     }
 
     /** Drops the functions that the table had under any name, with their triggers. */

@@ -63,7 +63,7 @@ record OutboxTable(String schema, String name, String qualified) {
         }
         if (tables.size() > 1) {
             throw new StartRefused(
-                    "the connector captures %s, and the move would end all of that: give the outbox table its own connector and publication, with table.include.list"
+                    "the connector captures %s, and the move would end all of that: give the outbox table its own connector and publication, with table.include.list. If nothing reads the others' topics, as with a heartbeat table, add --set table.include.list=<outbox table>"
                             .formatted(
                                     tables.stream().map(OutboxTable::qualified).toList()));
         }

@@ -15,7 +15,8 @@ final class TransformChain {
 
     private static final Pattern ROUTER_OPTIONS = Pattern.compile("""
             table\\.field\\.event\\.(id|key|type|timestamp|payload|schema\\.version) | table\\.fields\\.additional\\.placement
-            | table\\.field\\.additional\\.missing | table\\.expand\\.json\\.payload | table\\.json\\.payload\\.null\\.behavior
+            | table\\.field\\.additional\\.missing | table\\.expand\\.json\\.payload
+            | table\\.json\\.payload\\.(null|empty\\.array)\\.behavior
             | route\\.(by\\.field|topic\\.regex|topic\\.replacement|tombstone\\.on\\.empty\\.payload)
             | field\\.name\\.adjustment\\.mode
             """, Pattern.COMMENTS);

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.StartRefused;
+import io.tailrace.engine.debezium.EventRouterConverter;
 import io.tailrace.engine.debezium.MovedTable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -117,6 +119,19 @@ class ConnectorConfigTest {
             })
     void acceptsOptionThatLeavesTheseRecordsAlone(String option) throws IOException {
         assertThat(define(PROPERTIES + option)).isEqualTo(define(PROPERTIES));
+    }
+
+    @Test
+    void keepsEmptyArraysIfTheConnectorDoes() throws IOException {
+        MovedTable table = MovedTable.fromJson(define(PROPERTIES + """
+                value.converter.schemas.enable=false
+                transforms.o.table.json.payload.empty.array.behavior=optional_string"""));
+
+        assertThat(new EventRouterConverter("", table)
+                        .convert(List.of("1", "orders", "k", "{\"items\": []}"))
+                        .value())
+                .asString(StandardCharsets.UTF_8)
+                .isEqualTo("{\"items\":[]}");
     }
 
     @Test

@@ -45,7 +45,8 @@ public final class MovedTableCheck {
                  WHERE f.oid IS NOT NULL OR to_jsonb(m) ->> 'state' IS DISTINCT FROM 'replaced'
             ), located AS (
                 SELECT s.*, (SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-                              WHERE n.nspname = (parse_ident(s.name))[1]::name AND c.relname = (parse_ident(s.name))[2]::name) AS relid
+                              WHERE n.nspname = (parse_ident(s.name))[1]::name AND c.relname = (parse_ident(s.name))[2]::name
+                                AND c.relkind IN ('r', 'p')) AS relid
                   FROM stored s
             ), member AS (
                 SELECT l.*, coalesce((SELECT min(o.name) FROM located o
