@@ -64,13 +64,18 @@ final class Tables {
                    CASE WHEN r.status <> 'PENDING' THEN ''
                         WHEN r.hold IS NOT NULL THEN 'their name is paused'
                         WHEN r.claimed_until >= clock_timestamp() THEN 'an external handler is running them'
-                        WHEN %2$s = 'infinity' THEN 'they are never due'
+                        WHEN %2$s
                         WHEN EXISTS (SELECT FROM %3$s h WHERE %4$s h.ordering_key = r.ordering_key AND h.place < r.place
                                         AND h.place IS NOT NULL AND h.status IN ('PENDING', 'DEAD')
                                         AND (h.status = 'PENDING' OR h.halts))
                              THEN 'an earlier row of their key is not finished'
                         ELSE '' END
               FROM %3$s r WHERE r.%1$s = ANY (?)""";
+
+    private static final String NEVER_DUE = "greatest(r.run_at, r.not_before) = 'infinity' THEN 'they are never due'";
+
+    /** A rerun reopens rows some time before it sends them. The schema of release 0.1.0 lacks the column. */
+    private static final String REOPENED = "to_jsonb(r) ->> 'rerun' IS NOT NULL THEN 'a rerun has reopened them'";
 
     /**
      * A command or inbox row.
@@ -178,10 +183,10 @@ final class Tables {
     Map<UUID, HandledRow> states(String channel, Collection<UUID> ids) throws SQLException {
         // The name of a subscription has only letters, digits, '_' and '-'.
         String sql = channel.equals(Topics.COMMANDS)
-                ? STATES.formatted("id", "greatest(r.run_at, r.not_before)", commands, "")
+                ? STATES.formatted("id", NEVER_DUE, commands, "")
                 : STATES.formatted(
                                 "event_id",
-                                "r.not_before",
+                                REOPENED,
                                 config.source().tables().qualified(TableNames.DELIVERY),
                                 "h.subscription = r.subscription AND h.source = r.source AND")
                         + " AND r.subscription = '" + channel + "'";

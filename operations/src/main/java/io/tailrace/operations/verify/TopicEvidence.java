@@ -78,11 +78,11 @@ final class TopicEvidence {
         this.look = look;
         this.destinations = destinations;
         config.subscriptions()
-                .forEach(each -> histories.put(each.name(), new SubscriptionHistory(each, group(each.name()))));
+                .forEach(each -> histories.put(each.name(), new SubscriptionHistory(each, config.source().name(), group(each.name()))));
     }
 
     void read() {
-        Map<TopicPartition, Long> routed = reader.finishedBy(config.namespace().routerApplicationId());
+        Map<TopicPartition, Long> routed = reader.finishedBy(config.namespace().routerApplicationId(), (partition, metadata) -> {});
         List<String> handled = config.channels().stream()
                 .filter(each -> !each.equals(Topics.EVENTS))
                 .toList();
@@ -129,7 +129,8 @@ final class TopicEvidence {
 
     private Map<TopicPartition, Long> readOffsets(String channel) {
         try {
-            return reader.finishedBy(group(channel));
+            SubscriptionHistory history = histories.get(channel);
+return reader.finishedBy(group(channel), history == null ? (partition, metadata) -> {} : history::addCommit);
         } catch (AuthorizationException e) {
             blindSpots.put(
                     channel,

@@ -1,5 +1,6 @@
 package io.tailrace.operations.verify;
 
+import java.util.function.BiConsumer;
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
@@ -100,9 +101,12 @@ final class WindowReader implements AutoCloseable {
     }
 
     /** Returns the offsets below which a group has finished. Those of an open transaction do not count yet. */
-    Map<TopicPartition, Long> finishedBy(String group) {
-        Map<TopicPartition, Long> offsets = new HashMap<>();
-        AdminCalls.committedOffsets(admin, group).forEach((partition, at) -> offsets.put(partition, at.offset()));
+    Map<TopicPartition, Long> finishedBy(String group, BiConsumer<TopicPartition, String> metadataReader) {
+Map<TopicPartition, Long> offsets = new HashMap<>();
+AdminCalls.committedOffsets(admin, group).forEach((partition, at) -> {
+offsets.put(partition, at.offset());
+metadataReader.accept(partition, at.metadata());
+});
         return offsets;
     }
 

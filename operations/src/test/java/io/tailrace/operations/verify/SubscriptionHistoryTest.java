@@ -1,0 +1,60 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.contract.config.SubscriptionConfig;
+import java.util.UUID;
+import org.apache.kafka.common.TopicPartition;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.operations.verify.SubscriptionHistory.Duty;
+import org.junit.jupiter.api.Test;
+
+/** Tests which events without an inbox row count as skipped, while a subscription gains the pattern {@code stock.*}. */
+class SubscriptionHistoryTest {
+
+    private static final String WIDE = "sales.*\nstock.*";
+
+    private final SubscriptionHistory history =
+            new SubscriptionHistory(new SubscriptionConfig("billing", WIDE.lines().toList()), "shop", "group");
+
+    @Test
+    void owesOnlyEventsSinceTheirPatternWasAdded() {
+        start("0000000a", "sales.*", 100);
+        start("0000000b", WIDE, 200);
+
+        assertThat(history.dutyFor(copy("sales.placed", 50))).isEqualTo(Duty.OWED);
+        assertThat(history.dutyFor(copy("stock.counted", 150))).isEqualTo(Duty.PREDATES);
+        assertThat(history.dutyFor(copy("stock.counted", 250))).isEqualTo(Duty.OWED);
+    }
+
+    @Test
+    void prefersRecordedStartOfPatternThatWasAddedAgain() {
+        start("0000000b", WIDE, 100);
+        history.add("pattern/billing/shop/sales.*", "1970-01-01T00:00:00.100Z earliest", 100);
+        history.add("pattern/billing/shop/stock.*", "1970-01-01T00:00:00.300Z", 300);
+
+        assertThat(history.dutyFor(copy("sales.placed", 50))).isEqualTo(Duty.OWED);
+        assertThat(history.dutyFor(copy("stock.counted", 250))).isEqualTo(Duty.PREDATES);
+    }
+
+    @Test
+    void waitsWhileNarrowerExecutorReads() {
+        start("0000000a", "sales.*", 100);
+        start("0000000b", WIDE, 200);
+        history.addCommit(new TopicPartition("topic", 0), "1o@0000000a,0000000b:7:1@1f2e");
+
+        assertThat(history.dutyFor(copy("stock.counted", 250))).isEqualTo(Duty.DEFERRED);
+        assertThat(history.dutyFor(copy("sales.placed", 250))).isEqualTo(Duty.OWED);
+
+        start("0000000a", "sales.*", 300);
+        assertThat(history.dutyFor(copy("stock.counted", 250))).isEqualTo(Duty.DISPUTED);
+    }
+
+    private void start(String digest, String patterns, long time) {
+        history.add("patterns/group/last-start", patterns, time);
+        history.add("patterns/group/" + digest, patterns, time);
+    }
+
+    private static Fact copy(String name, long time) {
+        return Fact.of(new UUID(1, 1), Fact.Kind.COPY, "events", name, time).at("topic", 0, 9);
+    }
+}
