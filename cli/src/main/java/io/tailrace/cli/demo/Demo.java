@@ -13,11 +13,15 @@ import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay;
 import io.tailrace.operations.deadletter.Replay.Outcome;
+import io.tailrace.operations.verify.Verifier;
+import io.tailrace.operations.verify.VerifyReport;
+import io.tailrace.operations.verify.VerifyRequest;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -27,7 +31,8 @@ import java.util.function.Predicate;
 
 /**
  * Runs the end-to-end demo on embedded servers. A sample shop writes orders, failed commands are retried, and two
- * poison rows are dead-lettered and replayed after a repair. Delivered rows are then compared with committed rows.
+ * poison rows are dead-lettered and replayed after a repair. Delivered rows are then compared with committed rows,
+ * and verified.
  * Single use.
  */
 final class Demo {
@@ -149,7 +154,12 @@ final class Demo {
             reportProgress("counting");
             ObservedResults results =
                     count(stack, database, allDeadLetters(deadLetters).size());
-            return DemoSummary.of(transactions, results, replayed, elapsedMs() / 1000.0);
+            reportProgress("verifying, as tailrace verify does");
+            VerifyReport verified = new Verifier(stack.config(), clock, line -> {})
+                    .run(VerifyRequest.since(
+                            Instant.ofEpochMilli(startedMs),
+                            stack.repairedConfig().router().routes()));
+            return DemoSummary.of(transactions, results, replayed, verified, elapsedMs() / 1000.0);
         }
     }
 

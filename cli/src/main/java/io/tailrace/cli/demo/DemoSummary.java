@@ -1,5 +1,7 @@
 package io.tailrace.cli.demo;
 
+import io.tailrace.operations.verify.Verdict;
+import io.tailrace.operations.verify.VerifyReport;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -22,7 +24,11 @@ record DemoSummary(Map<String, Number> counts, List<String> violations) {
     }
 
     static DemoSummary of(
-            DemoShop.TransactionCounts transactions, ObservedResults results, long replayed, double elapsedSeconds) {
+            DemoShop.TransactionCounts transactions,
+            ObservedResults results,
+            long replayed,
+            VerifyReport verified,
+            double elapsedSeconds) {
         Map<String, Number> counts = new LinkedHashMap<>();
         counts.put("orders", results.orders());
         counts.put("orderingKeys", results.keys());
@@ -42,8 +48,18 @@ record DemoSummary(Map<String, Number> counts, List<String> violations) {
         counts.put("retried", results.retried());
         counts.put("deadLettered", results.deadLettered());
         counts.put("replayed", replayed);
+        counts.put("verifyDelivered", verified.count(Verdict.DELIVERED));
+        counts.put("verifyMissing", verified.count(Verdict.MISSING));
+        counts.put("verifyDoubled", verified.count(Verdict.DOUBLED));
         counts.put("elapsedSeconds", Math.round(elapsedSeconds * 10) / 10.0);
-        return new DemoSummary(counts, results.violations(transactions, replayed));
+        List<String> violations = results.violations(transactions, replayed);
+        long committed =
+                (long) results.events().committed() + results.commands().committed();
+        if (!verified.isClean() || verified.count(Verdict.DELIVERED) != committed) {
+            violations.add("verify must find all %d rows delivered once, but found: %s"
+                    .formatted(committed, verified.summary()));
+        }
+        return new DemoSummary(counts, violations);
     }
 
     /** The results read from the tables and topics after delivery has finished. */

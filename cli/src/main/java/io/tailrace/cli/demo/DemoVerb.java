@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
         description = {
             "Run a sample shop end to end on an embedded PostgreSQL and Kafka.",
             "Shows transactions, rollbacks, events, commands, retries, two dead letters and their replay. Then compares",
-            "committed rows with delivered rows. Exits with 0 only if none is missing, duplicated or out of order."
+            "committed rows with delivered rows, and verifies them. Exits with 0 only if none is missing, duplicated or",
+            "out of order."
         },
         footer = {"  tailrace demo --once", "  tailrace demo --once -o json | jq .eventsMissing"})
 public final class DemoVerb extends Verb.WithOutput {
@@ -69,5 +70,8 @@ public final class DemoVerb extends Verb.WithOutput {
                 summary.passed()
                         ? "Right: every committed row arrived once and in order, and nothing else did."
                         : "NOT RIGHT.");
+        if (summary.passed()) {
+            out.println("Clean: verify finds no row missing or doubled.");
+        }
     }
 }

@@ -112,8 +112,10 @@ final class HandlerJudge {
             case PREDATES ->
                 Outcome.noted(
                         channel, null, "not counted, because they are older than the subscription or its pattern");
-            case DEFERRED -> Outcome.waiting(channel, "executors without their pattern have passed them, and one with it will go back");
-case DISPUTED ->
+            case DEFERRED ->
+                Outcome.waiting(
+                        channel, "executors without their pattern have passed them, and one with it will go back");
+            case DISPUTED ->
                 Outcome.unknown(
                         channel,
                         new Gap(

@@ -1,16 +1,16 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.route.RoutePattern;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
-import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.contract.name.RowName;
-import io.tailrace.contract.route.RoutePattern;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 
 /**
  * Says whether a subscription had to handle an event, from what its executors wrote to the operations topic: their
@@ -22,8 +22,8 @@ final class SubscriptionHistory {
     enum Duty {
         OWED,
         /** Owed, but the partition's reader lacks the pattern. The next reader that has it goes back for the event. */
-DEFERRED,
-/** The event is older than the subscription, or than its pattern. */
+        DEFERRED,
+        /** The event is older than the subscription, or than its pattern. */
         PREDATES,
         /** The executor that started last does not have the pattern, although this configuration does. */
         DISPUTED
@@ -37,16 +37,16 @@ DEFERRED,
     private final SubscriptionConfig subscription;
     private final String patternsPrefix;
     private final String begunPrefix;
-private final String sincePrefix;
-private final Map<String, Long> sinceByPattern = new HashMap<>();
-private final Map<String, List<String>> patternsByDigest = new HashMap<>();
-private final Map<TopicPartition, String> readers = new HashMap<>();
+    private final String sincePrefix;
+    private final Map<String, Long> sinceByPattern = new HashMap<>();
+    private final Map<String, List<String>> patternsByDigest = new HashMap<>();
+    private final Map<TopicPartition, String> readers = new HashMap<>();
     private final Map<List<String>, Start> firstStarts = new HashMap<>();
     private final Map<String, Long> begunByTopic = new HashMap<>();
     private List<String> latest;
 
     SubscriptionHistory(SubscriptionConfig subscription, String source, String group) {
-this.sincePrefix = "pattern/" + subscription.name() + "/" + source + "/";
+        this.sincePrefix = "pattern/" + subscription.name() + "/" + source + "/";
         this.subscription = subscription;
         this.patternsPrefix = "patterns/" + group + "/";
         this.begunPrefix = "begun/" + group + "/";
@@ -60,10 +60,12 @@ this.sincePrefix = "pattern/" + subscription.name() + "/" + source + "/";
         }
         if (key.startsWith(patternsPrefix)) {
             firstStarts.computeIfAbsent(value.lines().toList(), patterns -> new Start(patterns, time));
-        patternsByDigest.put(key.substring(patternsPrefix.length()), value.lines().toList());
-} else if (key.startsWith(sincePrefix)) {
-sinceByPattern.put(key.substring(sincePrefix.length()), value.endsWith(" earliest") ? Long.MIN_VALUE : time);
-} else if (key.startsWith(begunPrefix)) {
+            patternsByDigest.put(
+                    key.substring(patternsPrefix.length()), value.lines().toList());
+        } else if (key.startsWith(sincePrefix)) {
+            sinceByPattern.put(
+                    key.substring(sincePrefix.length()), value.endsWith(" earliest") ? Long.MIN_VALUE : time);
+        } else if (key.startsWith(begunPrefix)) {
             begunByTopic.put(key.substring(begunPrefix.length()), time);
         }
     }
@@ -102,7 +104,8 @@ sinceByPattern.put(key.substring(sincePrefix.length()), value.endsWith(" earlies
                 .min(Comparator.naturalOrder());
         return since.map(time -> time <= copy.time())
                 .orElseGet(() -> firstStarts.values().stream().allMatch(start -> matches(start.patterns(), copy))
-                        || firstStarts.values().stream().anyMatch(start -> start.time() <= copy.time() && matches(start.patterns(), copy)));
+                        || firstStarts.values().stream()
+                                .anyMatch(start -> start.time() <= copy.time() && matches(start.patterns(), copy)));
     }
 
     private static boolean matches(List<String> patterns, Fact event) {

@@ -78,11 +78,14 @@ final class TopicEvidence {
         this.look = look;
         this.destinations = destinations;
         config.subscriptions()
-                .forEach(each -> histories.put(each.name(), new SubscriptionHistory(each, config.source().name(), group(each.name()))));
+                .forEach(each -> histories.put(
+                        each.name(),
+                        new SubscriptionHistory(each, config.source().name(), group(each.name()))));
     }
 
     void read() {
-        Map<TopicPartition, Long> routed = reader.finishedBy(config.namespace().routerApplicationId(), (partition, metadata) -> {});
+        Map<TopicPartition, Long> routed =
+                reader.finishedBy(config.namespace().routerApplicationId(), (partition, metadata) -> {});
         List<String> handled = config.channels().stream()
                 .filter(each -> !each.equals(Topics.EVENTS))
                 .toList();
@@ -130,7 +133,8 @@ final class TopicEvidence {
     private Map<TopicPartition, Long> readOffsets(String channel) {
         try {
             SubscriptionHistory history = histories.get(channel);
-return reader.finishedBy(group(channel), history == null ? (partition, metadata) -> {} : history::addCommit);
+            return reader.finishedBy(
+                    group(channel), history == null ? (partition, metadata) -> {} : history::addCommit);
         } catch (AuthorizationException e) {
             blindSpots.put(
                     channel,

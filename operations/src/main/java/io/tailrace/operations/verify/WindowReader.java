@@ -1,6 +1,5 @@
 package io.tailrace.operations.verify;
 
-import java.util.function.BiConsumer;
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.KafkaClients;
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
@@ -102,11 +102,11 @@ final class WindowReader implements AutoCloseable {
 
     /** Returns the offsets below which a group has finished. Those of an open transaction do not count yet. */
     Map<TopicPartition, Long> finishedBy(String group, BiConsumer<TopicPartition, String> metadataReader) {
-Map<TopicPartition, Long> offsets = new HashMap<>();
-AdminCalls.committedOffsets(admin, group).forEach((partition, at) -> {
-offsets.put(partition, at.offset());
-metadataReader.accept(partition, at.metadata());
-});
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        AdminCalls.committedOffsets(admin, group).forEach((partition, at) -> {
+            offsets.put(partition, at.offset());
+            metadataReader.accept(partition, at.metadata());
+        });
         return offsets;
     }
 

@@ -1,11 +1,11 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.contract.config.SubscriptionConfig;
-import java.util.UUID;
-import org.apache.kafka.common.TopicPartition;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.operations.verify.SubscriptionHistory.Duty;
+import java.util.UUID;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 /** Tests which events without an inbox row count as skipped, while a subscription gains the pattern {@code stock.*}. */
@@ -13,8 +13,8 @@ class SubscriptionHistoryTest {
 
     private static final String WIDE = "sales.*\nstock.*";
 
-    private final SubscriptionHistory history =
-            new SubscriptionHistory(new SubscriptionConfig("billing", WIDE.lines().toList()), "shop", "group");
+    private final SubscriptionHistory history = new SubscriptionHistory(
+            new SubscriptionConfig("billing", WIDE.lines().toList()), "shop", "group");
 
     @Test
     void owesOnlyEventsSinceTheirPatternWasAdded() {
