@@ -53,6 +53,9 @@ final class SetupWorkload {
         }
         replay();
         cancel();
+        // Upkeep verifies with the executor's rights.
+        parts.runCli(RightsPage.EXECUTOR, "verify");
+        runAsOperator("verify --resend");
         parts.stop(upkeep);
         // Skipped for the setup that CI runs, to keep it short.
         if (!setup.kafka().equals(ServerSetup.BUILT_IN)) {
