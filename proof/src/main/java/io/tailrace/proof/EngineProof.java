@@ -2,6 +2,7 @@ package io.tailrace.proof;
 
 import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.proof.capture.CaptureAudit;
 import io.tailrace.proof.capture.CaptureCounts;
 import io.tailrace.proof.load.EngineWorkload;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -50,8 +52,8 @@ public final class EngineProof {
         }
         writers.finish();
         testbed.print("Writers stopped; a final engine publishes the remaining rows, then all rows are counted");
-        CaptureCounts counts = count(faults);
-
+        Results results = count(faults);
+        CaptureCounts counts = results.counts();
         ProofResult verdict = new ProofResult(settings.seed(), kills);
         verdict.put("rowsCommitted", counts.committed());
         verdict.put("rowsRead", counts.read());
@@ -60,6 +62,7 @@ public final class EngineProof {
         verdict.addViolations("orderViolations", counts.orderViolations());
         verdict.addViolations("phantoms", counts.phantoms());
         verdict.addExamples(counts.examples());
+        verdict.addVerification(results.verified(), Set.of());
         Stream<String> faultNames = settings.phases().stream().map(phase -> EnumCounts.key(phase.fault()));
         verdict.put("fault", faultNames.collect(Collectors.joining("+")));
         verdict.put("resume", EnumCounts.key(settings.resume()));
@@ -81,7 +84,9 @@ public final class EngineProof {
         testbed.requireNotCancelled(kills.total(), settings.kills());
     }
 
-    private CaptureCounts count(EngineFaults faults) throws SQLException {
+    private record Results(CaptureCounts counts, VerifyReport verified) {}
+
+    private Results count(EngineFaults faults) throws SQLException {
         Topics topics = testbed.config.topicNames();
         try (TopicScan scan = testbed.scan(List.of(topics.rawEvents(), topics.rawCommands()))) {
             CaptureAudit reader = new CaptureAudit(testbed.sql, scan);
@@ -91,8 +96,10 @@ public final class EngineProof {
             // That row's transaction may still be open in other partitions. The next one begins only after it.
             testbed.requireInTime(
                     reader.readToMarker(1, testbed.timeout), "the second end-of-test marker row did not reach Kafka");
+            // The engine must still run, to show that it has passed every row.
+            VerifyReport verified = testbed.verify(testbed.config.router().routes());
             engine.kill();
-            return reader.readToEnd();
+            return new Results(reader.readToEnd(), verified);
         }
     }
 }

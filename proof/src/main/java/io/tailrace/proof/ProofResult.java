@@ -1,5 +1,7 @@
 package io.tailrace.proof;
 
+import io.tailrace.operations.verify.Verdict;
+import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.proof.delivery.DeliveryFindings;
 import io.tailrace.proof.delivery.ViolationExamples;
 import io.tailrace.proof.load.EnumCounts;
@@ -8,6 +10,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -60,6 +63,31 @@ public final class ProofResult {
                 .limit(ViolationExamples.LIMIT)
                 .forEach(row ->
                         examples.add("%d unexpected attempts used by row %s".formatted(row.getValue(), row.getKey())));
+    }
+
+    /**
+     * Adds what {@code tailrace verify} found. It shares no code with the proof's own checks, and must agree with them.
+     *
+     * @param deleted the ids of events whose records the proof has deleted; exactly these must be found missing
+     */
+    public void addVerification(VerifyReport report, Set<String> deleted) {
+        long foundDeleted = report.findings().stream()
+                .filter(each -> each.verdict() == Verdict.MISSING
+                        && deleted.contains(each.id().toString()))
+                .count();
+        long missing = report.count(Verdict.MISSING) - foundDeleted;
+        long overlooked = deleted.size() - foundDeleted;
+        put("verifyRows", Stream.of(Verdict.values()).mapToLong(report::count).sum());
+        addViolations("verifyMissing", missing);
+        addViolations("verifyDoubled", report.count(Verdict.DOUBLED));
+        addViolations("verifyGaps", report.gaps().size());
+        if (!deleted.isEmpty()) {
+            put("verifyFoundDeleted", foundDeleted);
+            addViolations("verifyOverlooked", overlooked);
+        }
+        if (missing + overlooked + report.count(Verdict.DOUBLED) + report.gaps().size() > 0) {
+            examples.add("verify: " + report.summary());
+        }
     }
 
     public void addExamples(List<String> more) {

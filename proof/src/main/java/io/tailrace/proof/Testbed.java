@@ -5,11 +5,16 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.broker.TopicSpec;
+import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.embedded.harness.BrokerJvm;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.verify.Verifier;
+import io.tailrace.operations.verify.VerifyReport;
+import io.tailrace.operations.verify.VerifyRequest;
 import io.tailrace.proof.child.ChildSettings;
 import io.tailrace.proof.child.EngineMain;
 import io.tailrace.proof.child.ScriptedHandler;
@@ -22,10 +27,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
@@ -131,6 +138,13 @@ public final class Testbed implements AutoCloseable {
     /** Counts the pending commands, except those scheduled far ahead. */
     public long pendingCommands() throws SQLException {
         return sql.number("SELECT count(*) FROM " + RowInserter.PENDING_COMMANDS);
+    }
+
+    /** Runs the check of {@code tailrace verify} over all rows of the proof. */
+    public VerifyReport verify(RoutesConfig routes) {
+        log("Verifying all rows, as tailrace verify does");
+        return new Verifier(config, Clock.systemUTC(), line -> {})
+                .run(new VerifyRequest(TimeWindow.UNBOUNDED, routes, Set.of(), timeout, Long.MAX_VALUE));
     }
 
     /** Starts the engine for a proof of another part. */

@@ -142,6 +142,7 @@ public final class CommandsProof {
                 new CommandsChecker.Coverage(
                         rolledBack.get(), waitedForBroker, waitedForDatabase, splits, replays.unfinished()));
         addSharedCoverage(verdict, faults);
+        verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());
         if (!longOutage.isZero()) {
             outage.addCoverage(verdict);
         }
