@@ -86,7 +86,7 @@ public final class ManagedConnection implements InvocationHandler {
             }
             Sql.run(transaction.connection(), SETTINGS);
             return transaction;
-        } catch (SQLException | RuntimeException e) {
+        } catch (Throwable e) {
             end(false);
             throw asSqlException(e);
         }
@@ -98,13 +98,14 @@ public final class ManagedConnection implements InvocationHandler {
             if (commit && transaction != null) {
                 transaction.commit();
             }
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
+            // A callback of the application may throw an Error, or an undeclared checked exception.
             throw asSqlException(e);
         }
     }
 
     /** Frameworks wrap the driver's error, often with a message that does not name the cause. */
-    private static SQLException asSqlException(Exception error) {
+    private static SQLException asSqlException(Throwable error) {
         if (error instanceof SQLException sql) {
             return sql;
         }
