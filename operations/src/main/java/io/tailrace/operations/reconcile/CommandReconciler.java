@@ -3,6 +3,7 @@ package io.tailrace.operations.reconcile;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.DueOrder;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
@@ -14,10 +15,8 @@ final class CommandReconciler {
 
     private static final int BATCH_ROWS = 1_000;
 
-    /** In due order, because the send order assigns the places of commands that have none. */
-    private static final String FIND = """
-            SELECT id, status FROM %s WHERE status IN ('PENDING', 'DEAD')
-            ORDER BY place, greatest(run_at, created_at), created_at, id""";
+    private static final String FIND = "SELECT r.id, r.status FROM %s r WHERE r.status IN ('PENDING', 'DEAD') ORDER BY "
+            + DueOrder.SORT_KEYS + ", r.id";
 
     /**
      * A command without a place keeps its revision: its first record may still be on its way, and is ahead of newer

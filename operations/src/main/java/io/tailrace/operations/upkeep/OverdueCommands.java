@@ -1,6 +1,7 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.DueOrder;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
 import java.sql.Connection;
@@ -27,12 +28,7 @@ public final class OverdueCommands extends OverdueTable {
     private static final String WAITS =
             "(coalesce(%1$s.claimed_until >= clock_timestamp(), false) OR EXISTS (SELECT FROM <pause> p WHERE p.name = %1$s.hold))";
 
-    /** A command falls due at its run_at, but not before its transaction inserted the first command of its key. */
-    private static final String FIND = """
-            SELECT r.id, r.xmin::text::bigint, coalesce(r.place, 9223372036854775807),
-                date_part('epoch', CASE WHEN r.run_at < min(r.created_at) OVER (PARTITION BY r.xmin::text, r.ordering_key) - interval '1 s'
-                    THEN min(r.created_at) OVER (PARTITION BY r.xmin::text, r.ordering_key) ELSE greatest(r.run_at, r.created_at) END),
-                date_part('epoch', r.run_at), date_part('epoch', r.created_at)""";
+    private static final String FIND = "SELECT r.id, r.xmin::text::bigint, " + DueOrder.SORT_KEYS;
 
     /**
      * Skips rows that are locked or have changed since they were found. Selects only the columns that the function

@@ -3,11 +3,14 @@ package io.tailrace.operations.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests the order in which upkeep dispatches lost commands. */
@@ -33,5 +36,21 @@ class RedispatchOrderTest {
 
         assertThat(LostRowReconcilerTest.wakes(stack, tables))
                 .containsExactly("01 at 0", "02 at 0", "03 at 0", "04 at 0");
+    }
+
+    @Test
+    void reconcileUsesTheSameOrder(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        stack.execute("SELECT pg_create_logical_replication_slot('watch_" + stack.namespace() + "', 'pgoutput')");
+        for (int n : List.of(1, 2, 3)) {
+            tables.insertCommand(n, "PENDING", null, "now() - interval '%d hours'".formatted(10 - n));
+        }
+        // As if one transaction had inserted them, the latest run_at first.
+        stack.execute("UPDATE tailrace.internal_command SET ordering_key = 'k',"
+                + " created_at = now() - interval '1 hour' + (now() - run_at) / 100000");
+
+        new Reconciliation(tables.config, Clock.systemUTC()).run(Optional.empty(), false);
+
+        assertThat(LostRowReconcilerTest.wakes(stack, tables)).containsExactly("01 at 0", "02 at 0", "03 at 0");
     }
 }
