@@ -32,7 +32,7 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
 
     private static final String FREE = "1f";
 
-    /** Separates the encoded progress from an optional hash of the topic id. */
+    /** Precedes each tag after the encoded progress: a subscription's patterns, and last a hash of the topic id. */
     public static final String TOPIC_TAG = "@";
 
     private static final int VARINT_BITS = 7;

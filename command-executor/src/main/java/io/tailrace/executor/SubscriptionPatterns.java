@@ -2,29 +2,39 @@ package io.tailrace.executor;
 
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.OperationsTopic;
+import io.tailrace.broker.PatternHistory;
+import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.consumer.PatternHandover;
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.common.ConsumerGroupState;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Detects changes to a subscription's event patterns, so that a restart or rolling deployment skips no events. It
  * compares the patterns with those of the previous start and of the other group members. A member's {@code client.id}
- * ends with a digest of its patterns, which the operations topic resolves. Not thread-safe.
+ * ends with a digest of its patterns, which the operations topic resolves. One thread compares and stores; the
+ * methods of {@link PatternHandover.Patterns} are thread-safe.
  */
-final class SubscriptionPatterns {
+final class SubscriptionPatterns implements PatternHandover.Patterns {
 
     /** This member's behavior while other members have different patterns. */
     enum Role {
@@ -47,10 +57,20 @@ final class SubscriptionPatterns {
     private final String redeliveryTopic;
     private final String ownPatterns;
     private final String digest;
-    private final Map<String, String> stored = new HashMap<>();
+    private final Map<String, String> stored = new ConcurrentHashMap<>();
+    private final PatternHistory history;
+    private final RetentionConfig retention;
+    private final Clock clock;
+
+    /** Null until it is read. Guarded by this. */
+    private @Nullable Map<String, PatternHistory.Start> starts;
+
     private volatile Role current = Role.READ;
 
-    SubscriptionPatterns(TailraceConfig config, SubscriptionConfig subscription) {
+    SubscriptionPatterns(TailraceConfig config, SubscriptionConfig subscription, Clock clock) {
+        this.history = new PatternHistory(config, subscription.name());
+        this.retention = config.retention();
+        this.clock = clock;
         this.operations =
                 new OperationsTopic(config.kafka(), config.topicNames().operations());
         this.group = config.namespace()
@@ -71,8 +91,17 @@ final class SubscriptionPatterns {
         return DIGEST_PREFIX + digest;
     }
 
+    /**
+     * The patterns that are not new: those of the previous start, and those that were added lately, before a narrower
+     * executor started.
+     */
+    List<String> ofEarlierStarts() {
+        return Stream.concat(ofPreviousStart().stream(), ownPatterns.lines().filter(this::wasAddedLately))
+                .toList();
+    }
+
     /** Release 0.1.0 stored no patterns. None counts as new then, so that no event is skipped. */
-    List<String> ofPreviousStart() {
+    private List<String> ofPreviousStart() {
         return operations
                 .read(prefix)
                 .getOrDefault(LAST_START, ownPatterns)
@@ -80,9 +109,64 @@ final class SubscriptionPatterns {
                 .toList();
     }
 
-    /** Call this once the topics of new patterns have offsets. */
-    void store() {
+    private boolean wasAddedLately(String pattern) {
+        return addedAt(pattern)
+                .filter(added -> !added.isBefore(oldestDeduplicated()))
+                .isPresent();
+    }
+
+    /**
+     * Call this once the topics of new patterns have offsets.
+     *
+     * @param fromEarliest whether the subscription is new, and begins at the oldest events
+     */
+    void store(boolean fromEarliest) {
+        List<String> earlier = ofEarlierStarts();
+        Map<String, PatternHistory.Start> added = new HashMap<>();
+        ownPatterns
+                .lines()
+                .filter(pattern -> addedAt(pattern).isEmpty() || !SubscribedTopics.coversAll(earlier, List.of(pattern)))
+                .forEach(pattern -> added.put(pattern, new PatternHistory.Start(clock.instant(), fromEarliest)));
+        history.write(added);
+        starts().putAll(added);
         operations.write(prefix, Map.of(LAST_START, ownPatterns, digest, ownPatterns));
+    }
+
+    private synchronized Map<String, PatternHistory.Start> starts() {
+        if (starts == null) {
+            starts = new ConcurrentHashMap<>(history.read());
+        }
+        return starts;
+    }
+
+    @Override
+    public String digest() {
+        return digest;
+    }
+
+    @Override
+    public List<String> resolve(String theirs) {
+        if (!theirs.equals(digest) && !stored.containsKey(theirs)) {
+            stored.putAll(operations.read(prefix));
+        }
+        return (theirs.equals(digest) ? ownPatterns : stored.getOrDefault(theirs, ""))
+                .lines()
+                .toList();
+    }
+
+    @Override
+    public Optional<Instant> addedAt(String pattern) {
+        return Optional.ofNullable(starts().get(pattern)).map(PatternHistory.Start::since);
+    }
+
+    @Override
+    public Instant oldestDeduplicated() {
+        return retention.oldestDeduplicated(clock.instant());
+    }
+
+    @Override
+    public Instant now() {
+        return clock.instant();
     }
 
     /** Returns the role from the last comparison. Safe to call from any thread. */
@@ -115,7 +199,7 @@ final class SubscriptionPatterns {
         Role role = Role.READ;
         List<String> ours = ownPatterns.lines().toList();
         for (MemberDescription member : described.members()) {
-            List<String> theirs = patternsOf(member.clientId()).lines().toList();
+            List<String> theirs = patternsOf(member.clientId(), ours);
             if (SubscribedTopics.isWider(theirs, ours)) {
                 return Role.YIELD;
             }
@@ -131,14 +215,9 @@ final class SubscriptionPatterns {
     }
 
     /** Unknown patterns count as equal to ours. */
-    private String patternsOf(String clientId) {
-        if (!clientId.contains(DIGEST_PREFIX) || clientId.endsWith(digest)) {
-            return ownPatterns;
-        }
-        String theirs = clientId.substring(clientId.lastIndexOf(DIGEST_PREFIX) + DIGEST_PREFIX.length());
-        if (!stored.containsKey(theirs)) {
-            stored.putAll(operations.read(prefix));
-        }
-        return stored.getOrDefault(theirs, ownPatterns);
+    private List<String> patternsOf(String clientId, List<String> ours) {
+        int at = clientId.lastIndexOf(DIGEST_PREFIX);
+        List<String> theirs = at < 0 ? List.of() : resolve(clientId.substring(at + DIGEST_PREFIX.length()));
+        return theirs.isEmpty() ? ours : theirs;
     }
 }

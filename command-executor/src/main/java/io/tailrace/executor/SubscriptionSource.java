@@ -68,7 +68,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
             Clock clock) {
         this.config = config;
         this.routes = routes;
-        this.patterns = new SubscriptionPatterns(config, subscription);
+        this.patterns = new SubscriptionPatterns(config, subscription, clock);
         this.subscription = subscription;
         this.clock = clock;
         this.workers = workers;
@@ -162,14 +162,14 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     /** @param copies new topics that duplicate the events of topics already being consumed */
     private void initializeOffsets(SubscriptionOffsets offsets, List<String> routed, List<String> copies) {
         if (!started) {
+            boolean isNew = !offsets.initializer().hasStarted(redeliveryTopic);
             if (subscription.from() == From.LATEST) {
-                // Topics that match no pattern of the previous start are consumed from their end.
-                SubscribedTopics known = topicsOf(
-                        offsets.initializer().hasStarted(redeliveryTopic) ? patterns.ofPreviousStart() : List.of());
+                // Topics that match no pattern of an earlier start are consumed from their end.
+                SubscribedTopics known = topicsOf(isNew ? List.of() : patterns.ofEarlierStarts());
                 offsets.ensure(
                         routed.stream().filter(topic -> !known.contains(topic)).toList(), OffsetSpec.latest());
             }
-            patterns.store();
+            patterns.store(isNew && subscription.from() == From.EARLIEST);
         }
         offsets.ensure(copies, oldestDeduplicatedOffset(config.retention(), clock));
         offsets.ensure(routed, OffsetSpec.earliest());
@@ -183,9 +183,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
             return OffsetSpec.earliest();
         }
 
-        // Leave a 10% margin, because reading the backlog takes time.
         return OffsetSpec.forTimestamp(
-                clock.millis() - retention.inbox().multipliedBy(9).dividedBy(10).toMillis());
+                retention.oldestDeduplicated(clock.instant()).toEpochMilli());
     }
 
     private void consume(List<String> initialized) {
@@ -196,6 +195,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
                 config.topicNames(),
                 config.ceSource(),
                 config.topics().partitions());
-        workers.consume(new ConsumerSpec(patterns.group(), toRead, decoder, topicIdHashes, patterns.clientIdSuffix()));
+        workers.consume(new ConsumerSpec(
+                patterns.group(), toRead, decoder, topicIdHashes, patterns.clientIdSuffix(), patterns));
     }
 }

@@ -130,6 +130,24 @@ class TopicChangesTest {
     }
 
     @Test
+    @Tag("ci")
+    void eventsThatOnlyNarrowerExecutorsHaveReadAreHandledLater() throws Exception {
+        stopExecutors();
+        pipeline.configure(settings -> settings.subscription("billing", "sales.order"));
+        startExecutor();
+        publish("sales.refund", 2);
+        publish("sales.order", 3);
+        awaitHandled(1, 3);
+
+        stopExecutors();
+        pipeline.configure(settings -> settings.subscription("billing", "sales.order", "sales.refund"));
+        startExecutor();
+        publish("sales.order", 4);
+
+        awaitHandled(1, 3, 2, 4);
+    }
+
+    @Test
     @Tag("long")
     void expiredOffsetsAreRestored() throws Exception {
         stopExecutors();

@@ -245,9 +245,9 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
 
     private OffsetAndMetadata toCommit(TopicPartition partition, OffsetMetadata metadata) {
         int each = OffsetMetadata.maxCharsPerPartition(active.size() + pending.size());
+        String suffix = startOffsets.metadataSuffix(partition);
         return new OffsetAndMetadata(
-                metadata.offset(),
-                metadata.encode(Math.min(maxMetadataChars, each)) + startOffsets.topicIdHash(partition));
+                metadata.offset(), metadata.encode(Math.min(maxMetadataChars, each) - suffix.length()) + suffix);
     }
 
     /** Adapts to a broker with low size limits: later commits list fewer unfinished rows, eventually none. */

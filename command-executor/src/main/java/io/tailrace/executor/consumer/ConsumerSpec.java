@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The consumer group, topics and record decoder that an {@link ExecutorConsumer} uses.
@@ -15,13 +16,15 @@ import java.util.function.Supplier;
  *
  * @param topics called before every poll; while it is empty, the consumer stays out of the group
  * @param topicIdHashes the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each routed topic
+ * @param patterns null for commands
  */
 public record ConsumerSpec(
         String group,
         Supplier<List<String>> topics,
         DueRecordDecoder decoder,
         Map<String, String> topicIdHashes,
-        String clientIdSuffix) {
+        String clientIdSuffix,
+        PatternHandover.@Nullable Patterns patterns) {
 
     /** Two clients of one process must not have the same name. */
     private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
@@ -38,7 +41,8 @@ public record ConsumerSpec(
                 () -> topics,
                 new DueCommandDecoder(config.topicNames(), config.ceSource(), generation),
                 Map.of(),
-                clientIdSuffix);
+                clientIdSuffix,
+                null);
     }
 
     /** Returns settings whose consumer stays out of the group while the condition holds. */
@@ -48,7 +52,8 @@ public record ConsumerSpec(
                 () -> condition.getAsBoolean() ? List.of() : topics.get(),
                 decoder,
                 topicIdHashes,
-                clientIdSuffix);
+                clientIdSuffix,
+                patterns);
     }
 
     String newClientId() {

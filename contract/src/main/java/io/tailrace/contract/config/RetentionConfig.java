@@ -1,6 +1,7 @@
 package io.tailrace.contract.config;
 
 import java.time.Duration;
+import java.time.Instant;
 
 /**
  * Configures how long finished rows and dead letters are kept. A retention of zero is unlimited.
@@ -28,5 +29,14 @@ public record RetentionConfig(Duration done, Duration dead, Duration every) {
 
     public static RetentionConfig byDefault() {
         return new RetentionConfig(DEFAULT_DONE, DEFAULT_DEAD, DEFAULT_INTERVAL);
+    }
+
+    /**
+     * Returns the time from which the inbox has a row for each handled event. It leaves a tenth of the retention for
+     * the work that relies on those rows.
+     */
+    public Instant oldestDeduplicated(Instant now) {
+        Instant oldest = now.minus(inbox().multipliedBy(9).dividedBy(10));
+        return inbox().isZero() || oldest.isBefore(Instant.EPOCH) ? Instant.EPOCH : oldest;
     }
 }

@@ -122,7 +122,8 @@ public final class SubscribedTopics {
         return coversAll(wide, narrow) && !coversAll(narrow, wide);
     }
 
-    private static boolean coversAll(List<String> wide, List<String> narrow) {
+    /** Whether {@code wide} matches every event that {@code narrow} matches. */
+    public static boolean coversAll(List<String> wide, List<String> narrow) {
         return narrow.stream().allMatch(pattern -> wide.stream().anyMatch(each -> covers(each, pattern)));
     }
 
