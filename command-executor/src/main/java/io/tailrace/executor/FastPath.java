@@ -6,6 +6,7 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.Reason;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ManagedConnection;
 import io.tailrace.executor.claim.OutboxReader;
@@ -79,7 +80,7 @@ public final class FastPath implements AutoCloseable {
          * before the run. The subscription handles the event when it arrives through Kafka.
          */
         FAILED,
-        /** The event does not match the subscription, or its handler is missing or switched off in this process. */
+        /** The event is malformed or does not match the subscription, or its handler is missing or switched off here. */
         NOT_TAKEN,
         /**
          * The outbox has no unique visible row for the event: it is uncommitted, was published as a WAL message, or
@@ -233,6 +234,9 @@ public final class FastPath implements AutoCloseable {
     }
 
     private static Dispatched toDispatched(UUID id, SingleRowRunner.RunResult result) {
+        if (result.reason().equals(Optional.of(Reason.MALFORMED))) {
+            return withOutcome(id, Outcome.NOT_TAKEN);
+        }
         return switch (result.claim().verdict()) {
             case RUN ->
                 result.decision() == null

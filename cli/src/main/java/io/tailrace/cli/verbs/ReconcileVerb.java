@@ -41,7 +41,7 @@ public final class ReconcileVerb extends Verb.OnOneSource {
             converter = TimeWindowOptions.TimeConverter.class,
             description =
                     "Also send the events without an inbox row that were committed since an instant or an age (2h)."
-                            + " This includes events from before a subscription or its pattern began, and those that the router discarded."
+                            + " This includes events from before a subscription or its pattern began, but none that was refused or discarded."
                             + " Choose a time before every event that is still unhandled, or newer ones overtake it.")
     private @Nullable Instant since;
 

@@ -1,22 +1,24 @@
 package io.tailrace.executor.claim;
 
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.HeaderRules;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Converts an application's headers between a row's JSON column and Kafka headers. */
 public final class CustomHeaders {
-
-    /** Limit on all names and values together, in UTF-8. If it is exceeded, all headers are dropped. */
-    private static final int MAX_BYTES = 16 * 1024;
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -34,7 +36,30 @@ public final class CustomHeaders {
                 entries.add(new Headers.Entry(key, value));
             }
         }
-        return bytes > MAX_BYTES ? List.of() : entries;
+        return bytes > HeaderRules.MAX_BYTES ? List.of() : entries;
+    }
+
+    /** Returns why the engine refuses a row with these headers as malformed; empty if it accepts them. */
+    public static Optional<String> findProblem(@Nullable String json) {
+        if (json == null) {
+            return Optional.empty();
+        }
+        try (JsonParser parser = JSON.createParser(json)) {
+            JsonToken first = parser.nextToken();
+            if (first != JsonToken.START_OBJECT) {
+                return first == JsonToken.VALUE_NULL ? Optional.empty() : Optional.of(HeaderRules.NOT_AN_OBJECT);
+            }
+            HeaderRules rules = new HeaderRules();
+            Optional<String> problem = Optional.empty();
+            while (problem.isEmpty() && parser.nextToken() == JsonToken.FIELD_NAME) {
+                String name = parser.currentName();
+                problem = rules.add(name, parser.nextToken() == JsonToken.VALUE_STRING ? parser.getText() : null);
+            }
+            return problem;
+        } catch (IOException e) {
+            // The exception's message would quote row data.
+            return Optional.of("headers cannot be read: " + e.getClass().getSimpleName());
+        }
     }
 
     private static Iterable<Map.Entry<String, JsonNode>> fields(@Nullable String json) {

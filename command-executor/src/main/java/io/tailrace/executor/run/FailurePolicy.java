@@ -8,6 +8,7 @@ import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.HandlerErrorKind;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowDecision;
@@ -181,6 +182,12 @@ record FailurePolicy(
         return retryOrGiveUp(ErrorDetails.of(
                 "ClaimExpired",
                 "the worker did not renew its lease; whether the handler's effect has happened is not known"));
+    }
+
+    /** Applies the engine's check to a row that has reached its claim without passing the engine. */
+    static Optional<RowDecision> ifMalformed(ClaimedRow row) {
+        return CustomHeaders.findProblem(row.headersJson())
+                .map(problem -> new RowDecision.MarkDead(0, Reason.MALFORMED, ErrorDetails.of("Malformed", problem)));
     }
 
     /** For a row that the router could not route. The router's error text may quote the row's secrets. */

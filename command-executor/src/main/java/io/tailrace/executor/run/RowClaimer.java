@@ -127,7 +127,13 @@ final class RowClaimer {
         if (unstamped != null) {
             return unstamped;
         }
-        return crashedInLastAttempt(claim.requireRow()) ? FailurePolicy.CRASHED_IN_LAST_ATTEMPT : null;
+        if (crashedInLastAttempt(claim.requireRow())) {
+            return FailurePolicy.CRASHED_IN_LAST_ATTEMPT;
+        }
+        // A replay, upkeep and reconcile send a command as a control message, in which the engine sees no headers.
+        return claim.request().event() == null
+                ? FailurePolicy.ifMalformed(claim.requireRow()).orElse(null)
+                : null;
     }
 
     private RowDecision findHandler(Connection connection, RowTask task, Claim claim) throws SQLException {

@@ -114,7 +114,8 @@ final class SharedTransactionRunner {
             }
             Claim claim = taken.get();
             CommandHandler handler = handlers.findHandler(claim).orElseThrow();
-            if (!invoker.call(handler, connection, claim, timeout).isSuccess()) {
+            if (FailurePolicy.ifMalformed(claim.requireRow()).isPresent()
+                    || !invoker.call(handler, connection, claim, timeout).isSuccess()) {
                 return false;
             }
             ran.put(task, claim);

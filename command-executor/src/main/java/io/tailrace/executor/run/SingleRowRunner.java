@@ -82,6 +82,10 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
     }
 
     private @Nullable RowDecision runHandler(Connection connection, Claim claim) throws SQLException {
+        Optional<RowDecision> malformed = FailurePolicy.ifMalformed(claim.requireRow());
+        if (malformed.isPresent()) {
+            return malformed.get();
+        }
         Optional<CommandHandler> handler = channel.handlers().findHandler(claim);
         if (handler.isEmpty()) {
             return claim.request().event() == null

@@ -49,6 +49,7 @@ final class DeadLetterActionRecords {
      */
     List<ProducerRecord<byte[], byte[]>> clear(DeadLetter letter, String detail) {
         ProducerRecord<byte[], byte[]> auditRecord = auditRecord(letter, "cleared", "cleared (" + detail + ")");
+        KafkaHeaders.toKafka(DiscardLog.headersOf(letter)).forEach(auditRecord.headers()::add);
         return hasSecrets(letter) && !letter.isFromSubscription()
                 ? List.of(tombstone(letter), auditRecord, scrubRequest(letter))
                 : List.of(tombstone(letter), auditRecord);

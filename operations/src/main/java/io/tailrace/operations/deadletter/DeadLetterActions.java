@@ -153,7 +153,7 @@ final class DeadLetterActions {
 
     ActionReport forget() {
         Function<DeadLetter, PlannedWrite> step = letter -> new PlannedWrite(
-                new LetterResult(letter, Outcome.CLEARED), records.clear(letter, "subscription forgotten"));
+                new LetterResult(letter, Outcome.CLEARED), records.clear(letter, DiscardLog.FORGOTTEN));
         return new DeadLetterTransactions(config, channel, request)
                 .run(
                         () -> topic.listWithoutPayloads(DeadLetterFilter.ALL),

@@ -2,10 +2,12 @@ package io.tailrace.operations.reconcile;
 
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.deadletter.DiscardLog;
 import io.tailrace.operations.subscription.InboxEventLoader;
 import io.tailrace.operations.subscription.InboxRow;
 import io.tailrace.operations.subscription.RawEventScan;
@@ -78,7 +80,7 @@ final class InboxReconciler {
     /**
      * @param window the commit times in which to look for events without an inbox row
      */
-    Reconciliation.Counts run(Optional<TimeWindow> window, UndeliveredEvents undelivered) {
+    Reconciliation.Counts run(Optional<TimeWindow> window) {
         OperatorDatabase database = new OperatorDatabase(config.source());
         UnfinishedRows rows =
                 UnfinishedRows.read(database, FIND.formatted(inbox), subscription.name(), config.ceSource());
@@ -88,7 +90,7 @@ final class InboxReconciler {
                     sendUnfinished(connection, rows.ids(), writer);
                 }
                 if (window.isPresent()) {
-                    sendUnhandled(connection, window.get(), undelivered, writer);
+                    sendUnhandled(connection, window.get(), writer);
                 }
             }
             return new Reconciliation.Counts(
@@ -124,13 +126,21 @@ final class InboxReconciler {
         }
     }
 
-    private void sendUnhandled(
-            Connection connection, TimeWindow window, UndeliveredEvents undelivered, RedeliveryWriter writer)
-            throws SQLException {
+    private void sendUnhandled(Connection connection, TimeWindow window, RedeliveryWriter writer) throws SQLException {
+        UndeliveredEvents undelivered = UndeliveredEvents.read(config);
+        // The database may have lost the inbox row that a discard had cancelled.
+        DiscardLog discarded = DiscardLog.read(config, subscription.name());
         try (RawEventScan scan = new RawEventScan(config, subscription)) {
             long omitted = scan.read(window, events -> {
                 List<Event> delivered = events.stream()
                         .filter(event -> !undelivered.contains(event.row()))
+                        .filter(event -> !discarded.contains(
+                                event.row().id().toString(),
+                                event.content()
+                                        .headers()
+                                        .with(
+                                                HeaderName.SEQ,
+                                                event.row().place().text())))
                         .toList();
                 for (List<Event> batch : UnfinishedRows.batches(delivered, BATCH_ROWS)) {
                     open(connection, selectUnhandled(connection, batch), writer);

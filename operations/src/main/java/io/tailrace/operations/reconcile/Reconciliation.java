@@ -65,13 +65,9 @@ public final class Reconciliation {
 
         List<Counts> counts = new ArrayList<>();
         counts.add(new CommandReconciler(config.source(), dryRun).run());
-        UndeliveredEvents undelivered =
-                since.isEmpty() || config.subscriptions().isEmpty()
-                        ? UndeliveredEvents.NONE
-                        : UndeliveredEvents.read(config);
         Optional<TimeWindow> window = since.map(start -> new TimeWindow(start, Instant.MAX));
         for (SubscriptionConfig subscription : config.subscriptions()) {
-            counts.add(new InboxReconciler(config, subscription, dryRun).run(window, undelivered));
+            counts.add(new InboxReconciler(config, subscription, dryRun).run(window));
         }
         return List.copyOf(counts);
     }
@@ -79,7 +75,7 @@ public final class Reconciliation {
     /** An event whose inbox row was purged would look unhandled. The margin allows for a purge during the run. */
     private void requireInInbox(Instant since) {
         Duration retention = config.retention().inbox();
-        Instant oldest = clock.instant().minus(retention.multipliedBy(9).dividedBy(10));
+        Instant oldest = config.retention().oldestDeduplicated(clock.instant());
         if (!config.subscriptions().isEmpty() && !retention.isZero() && since.isBefore(oldest)) {
             throw new StartRefused(
                     "Events before %s could be handled twice, because retention removes their inbox rows. Choose a later --since"

@@ -1,55 +1,90 @@
 package io.tailrace.operations.reconcile;
 
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.CompactedTopicReader;
+import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
-import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterAdmin;
-import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.StoppedKeys;
+import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.subscription.InboxRow;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BinaryOperator;
-import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
- * The events that the router has not published to any subscription: its dead letters, and the events queued behind a
- * dead letter that stops its key.
- *
- * @param stoppedAt by ordering key, the place of the first event that stops it
+ * The events that the router has neither published nor refused yet: those that it has not read, and those that wait in
+ * its lanes. If it accepts them, they reach the subscriptions without help.
  */
-record UndeliveredEvents(Set<String> deadIds, Map<String, Place> stoppedAt) {
+final class UndeliveredEvents {
 
-    static final UndeliveredEvents NONE = new UndeliveredEvents(Set.of(), Map.of());
+    /** Longer than a transaction of the router may stay open. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
+    /** The partitions of the lanes' changelog correspond to those of the raw topic. */
+    private record Waiting(int partition, LaneKey lane, Place place) {}
+
+    private record Location(int partition, Place place) {}
+
+    /** The router's committed offsets, by partition of the raw topic. */
+    private final Map<Integer, Long> readUpTo = new HashMap<>();
+
+    private final Set<Location> waiting = new HashSet<>();
+
+    private UndeliveredEvents() {}
+
+    /** Reads offsets, then lanes; dead letters must be read after both. An event that moves on meanwhile is then met. */
     static UndeliveredEvents read(TailraceConfig config) {
-        DeadLetterAdmin admin = new DeadLetterAdmin(config);
-        List<DeadLetter> letters = admin.listWithoutPayloads(Topics.EVENTS, DeadLetterFilter.ALL).stream()
-                .filter(letter -> letter.source().equals(config.ceSource()))
-                .toList();
-        StoppedKeys stopped = admin.findStoppedKeys(letters);
-        if (!stopped.isComplete()) {
-            throw new OperationFailedException("Cannot read which keys the router has stopped; see: tailrace keys");
-        }
-        Map<String, Place> stoppedAt = new HashMap<>();
-        for (DeadLetter letter : letters) {
-            if (stopped.get(letter).isPresent()
-                    && letter.orderingKey().isPresent()
-                    && letter.place().isPresent()) {
-                stoppedAt.merge(
-                        letter.orderingKey().get(), letter.place().get(), BinaryOperator.minBy(Place::compareTo));
+        UndeliveredEvents events = new UndeliveredEvents();
+        String changelog = StoredRowPrefix.changelog(config.namespace());
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            if (AdminCalls.describeExisting(admin, List.of(changelog)).isEmpty()) {
+                return events;
             }
+            AdminCalls.committedOffsets(admin, config.namespace().routerApplicationId())
+                    .forEach((partition, committed) -> {
+                        if (partition.topic().equals(config.topicNames().rawEvents())) {
+                            events.readUpTo.put(partition.partition(), committed.offset());
+                        }
+                    });
         }
-        return new UndeliveredEvents(letters.stream().map(DeadLetter::rowId).collect(Collectors.toSet()), stoppedAt);
+        Set<Waiting> rows = new HashSet<>();
+        new CompactedTopicReader(config.kafka(), changelog)
+                .scan(partition -> true, READ_TIMEOUT, record -> apply(record, rows));
+        rows.forEach(row -> events.waiting.add(new Location(row.partition(), row.place())));
+        return events;
     }
 
+    private static void apply(ConsumerRecord<byte[], byte[]> record, Set<Waiting> rows) {
+        if (record.key() == null) {
+            return;
+        }
+        LaneKey lane = StoredValues.changelogKey(record, LaneKey::read);
+        if (lane.channel().equals(Topics.EVENTS)) {
+            Waiting row = new Waiting(record.partition(), lane, StoredValues.changelogKey(record, LaneKey::placeOf));
+            if (record.value() == null) {
+                rows.remove(row);
+            } else {
+                rows.add(row);
+            }
+        }
+    }
+
+    /** @throws OperationFailedException if Kafka does not know how far the router has come */
     boolean contains(InboxRow event) {
-        Place stop = event.orderingKey() == null ? null : stoppedAt.get(event.orderingKey());
-        return deadIds.contains(event.id().toString())
-                || (stop != null && event.place().compareTo(stop) > 0);
+        Long offset = readUpTo.get(event.rawPartition());
+        if (offset == null) {
+            throw new OperationFailedException("Cannot tell which events the router has published, because Kafka lacks"
+                    + " its offsets or its changelog. Start the router, then repeat the command");
+        }
+        return event.rawOffset() >= offset || waiting.contains(new Location(event.rawPartition(), event.place()));
     }
 }

@@ -30,8 +30,12 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
-/** Reads a subscription's events of one source from the raw topic, in order within each key. Not thread-safe. */
+/**
+ * Reads a subscription's events of one source from the raw topic, in order within each key. The raw topic precedes the
+ * router's checks, so the scan leaves out the {@link RefusedEvents}. Not thread-safe.
+ */
 public final class RawEventScan implements AutoCloseable {
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
@@ -43,7 +47,7 @@ public final class RawEventScan implements AutoCloseable {
     /** An event, and the inbox row that it has or would get. */
     public record Event(InboxRow row, StoredEvent content) {}
 
-    /** Receives events with distinct ids. A batch may be empty. */
+    /** Receives events with distinct ids. */
     public interface BatchVisitor {
         void visit(List<Event> events) throws SQLException;
     }
@@ -52,6 +56,8 @@ public final class RawEventScan implements AutoCloseable {
     private final SubscriptionConfig subscription;
     private final KafkaConsumer<byte[], byte[]> consumer;
 
+    private final Map<TopicPartition, Long> lastEnds = new HashMap<>();
+    private @Nullable RefusedEvents refused;
     private long omitted;
 
     public RawEventScan(TailraceConfig config, SubscriptionConfig subscription) {
@@ -68,15 +74,32 @@ public final class RawEventScan implements AutoCloseable {
     }
 
     /**
-     * Visits the events that were committed in the window. Call it once.
+     * Visits the events that were committed in the window, up to the present end of the topic.
      *
      * @return the number of events that were left out, because their payload was too large for the topic
      * @throws OperationFailedException if the topic cannot be read
      */
     public long read(TimeWindow window, BatchVisitor visitor) throws SQLException {
-        Map<TopicPartition, Long> ends = seek(assignPartitions(), window.since());
+        return readTo(seek(assignPartitions(), window.since()), window, visitor);
+    }
+
+    /** Visits the events of the window that have arrived since the last read began. */
+    void readOn(TimeWindow window, BatchVisitor visitor) throws SQLException {
+        lastEnds.forEach(consumer::seek);
+        readTo(new HashMap<>(consumer.endOffsets(lastEnds.keySet())), window, visitor);
+    }
+
+    private long readTo(Map<TopicPartition, Long> ends, TimeWindow window, BatchVisitor visitor) throws SQLException {
+        RefusedEvents leftOut = refused == null ? RefusedEvents.read(config) : refused;
+        refused = leftOut;
+        omitted = 0;
+        lastEnds.putAll(ends);
+        consumer.resume(ends.keySet());
         while (!ends.isEmpty()) {
-            visitor.visit(select(poll(ends), window));
+            List<Event> events = select(poll(ends), window, leftOut);
+            if (!events.isEmpty()) {
+                visitor.visit(events);
+            }
         }
         return omitted;
     }
@@ -142,7 +165,7 @@ public final class RawEventScan implements AutoCloseable {
         return records;
     }
 
-    private List<Event> select(List<ConsumerRecord<byte[], byte[]>> records, TimeWindow window) {
+    private List<Event> select(List<ConsumerRecord<byte[], byte[]>> records, TimeWindow window, RefusedEvents leftOut) {
         Map<UUID, Event> events = new LinkedHashMap<>();
         for (ConsumerRecord<byte[], byte[]> record : records) {
             Headers headers = KafkaHeaders.fromKafka(record.headers());
@@ -155,6 +178,7 @@ public final class RawEventScan implements AutoCloseable {
             } else {
                 // If events share an id, the inbox lets only the first run.
                 parseEvent(record, headers)
+                        .filter(event -> !leftOut.contains(event.row(), headers))
                         .ifPresent(event -> events.putIfAbsent(event.row().id(), event));
             }
         }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Reads and reopens the inbox rows of events that a subscription is to handle again. Statements auto-commit, and all
+ * Reads and reopens the inbox rows of events that a subscription is to handle again. Each call commits, and all
  * but {@link #countExpired} use the primary key.
  */
 final class RerunRows {
@@ -34,13 +34,26 @@ final class RerunRows {
             FROM a, e, %s d""");
 
     /** Sets not_before, so that upkeep does not treat the reopened row as overdue at once. */
-    private static final String REOPEN = EVENTS.formatted("""
+    private static final String REOPEN =
+            EVENTS.formatted("""
             UPDATE %s d SET status = 'PENDING', rerun = a.round, turn = d.turn + 1, attempts = 0, place = e.place,
                 not_before = clock_timestamp(), completed_at = NULL, last_error = NULL, first_failed_at = NULL, failed_at = NULL,
                 reason = NULL, announced_at = NULL, source = a.source, event_name = e.name, ordering_key = e.key,
                 raw_partition = e.raw_partition, raw_offset = e.raw_offset
-            FROM a, e""")
-            + "AND d.status = 'COMPLETED' AND coalesce(d.rerun, 0) < a.round RETURNING d.event_id, d.turn, 'RERUN'";
+            FROM a, e""") + "AND d.status = 'COMPLETED' AND coalesce(d.rerun, 0) < a.round";
+
+    /** Uses the partial index on key and place. */
+    private static final String FOLLOWS_REOPENED = """
+             AND EXISTS (SELECT FROM %1$s b WHERE (b.subscription, b.source, b.ordering_key) = (a.subscription, a.source, e.key)
+                AND b.place < e.place AND b.status = 'PENDING' AND b.rerun = a.round)
+            """;
+
+    private static final String RETURNING = " RETURNING d.event_id, d.turn, 'RERUN'";
+
+    /** The locks of an executor's claim. They are sorted, so that two reruns cannot deadlock; executors never wait. */
+    private static final String LOCK_KEYS = """
+            SELECT count(pg_advisory_xact_lock(l.id))
+            FROM (SELECT DISTINCT %s(?::text, ?::text, k) FROM unnest(?::text[]) AS k ORDER BY 1) AS l (id)""";
 
     private static final String EXPIRED = """
             SELECT count(*) FROM %s d JOIN unnest(?::bigint[]) WITH ORDINALITY AS p (first_offset, n) ON d.raw_partition = p.n - 1
@@ -51,6 +64,7 @@ final class RerunRows {
 
     private final Connection connection;
     private final String table;
+    private final String lockKeys;
     private final String source;
     private final String subscription;
     private final int round;
@@ -58,6 +72,7 @@ final class RerunRows {
     RerunRows(Connection connection, TailraceConfig config, String subscription, int round) {
         this.connection = connection;
         this.table = config.source().tables().qualified(TableNames.DELIVERY);
+        this.lockKeys = LOCK_KEYS.formatted(config.source().tables().qualified("lock_key"));
         this.source = config.ceSource();
         this.subscription = subscription;
         this.round = round;
@@ -68,11 +83,28 @@ final class RerunRows {
         return query(READ, events);
     }
 
-    /** Makes completed rows pending, once in a round. */
+    /**
+     * Makes completed rows pending, once in a round. Waits for the running handlers of their keys, so that afterwards
+     * each later event of such a key is either completed or blocked.
+     */
     Map<UUID, State> reopen(List<InboxRow> events) throws SQLException {
+        connection.setAutoCommit(false);
+        Sql.run(
+                connection,
+                lockKeys,
+                subscription,
+                source,
+                Sql.array(connection, "text", events, InboxRow::orderingKey));
         Map<UUID, State> all = read(events);
-        all.putAll(query(REOPEN, events));
+        all.putAll(query(REOPEN + RETURNING, events));
+        connection.commit();
+        connection.setAutoCommit(true);
         return all;
+    }
+
+    /** Reopens those completed rows that follow a reopened row of their key, and returns their number. */
+    int reopenOvertakers(List<InboxRow> events) throws SQLException {
+        return query(REOPEN + FOLLOWS_REOPENED + RETURNING, events).size();
     }
 
     /** Counts events first handled in the window whose raw record lies before its partition's first offset. */

@@ -12,12 +12,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a subscription handle completed events of one source again. It reads the raw topic, sets the events' inbox rows
- * to pending, and then sends the events to the redelivery topic. After a crash between the last two steps, a repeated
- * call or upkeep sends them. Thread-safe.
+ * Makes a subscription handle completed events of one source again. It reads the raw topic three times:
+ *
+ * <ol>
+ *   <li>It sets the inbox rows of the events to pending, which blocks their keys.
+ *   <li>It does the same for the events that arrived meanwhile and were handled before their key was blocked.
+ *   <li>It sends them all to the redelivery topic. No key may continue sooner, or new events would overtake again.
+ * </ol>
+ *
+ * <p>After a crash before the last step, a repeated call or upkeep sends the events. Thread-safe.
  *
  * <p>Resetting consumer offsets instead would require stopped executors and overflow the lanes. A round number
  * identifies the rerun, because a relative time window moves between calls. Events without an inbox row are skipped, to
@@ -72,36 +77,48 @@ public final class SubscriptionRerun {
         return new OperatorDatabase(config.source()).call("rerunning events", connection -> {
             RerunRows rows = new RerunRows(connection, config, subscription.name(), round);
             Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
-            try (RawEventScan scan = new RawEventScan(config, subscription);
-                    RedeliveryWriter writer = dryRun ? null : new RedeliveryWriter(config, subscription.name())) {
+            try (RawEventScan scan = new RawEventScan(config, subscription)) {
                 long notRetained = rows.countExpired(scan.startOffsets(), window)
-                        + scan.read(window, events -> rerunBatch(events, rows, writer, counts));
-                if (notRetained > 0) {
-                    counts.put(Outcome.NOT_RETAINED, notRetained);
+                        + scan.read(window, events -> {
+                            Map<UUID, RerunRows.State> states =
+                                    dryRun ? rows.read(rowsOf(events)) : rows.reopen(rowsOf(events));
+                            events.forEach(
+                                    event -> counts.merge(stateOf(event, states).outcome(), 1L, Long::sum));
+                        });
+                if (!dryRun && (counts.containsKey(Outcome.RERUN) || counts.containsKey(Outcome.UNDER_WAY))) {
+                    scan.readOn(
+                            window,
+                            events -> counts.merge(
+                                    Outcome.RERUN, (long) rows.reopenOvertakers(rowsOf(events)), Long::sum));
+                    send(scan, window, rows);
                 }
+                counts.put(Outcome.NOT_RETAINED, notRetained);
             }
+            counts.values().removeIf(count -> count == 0);
             return counts;
         });
     }
 
-    /** @param writer null in a dry run */
-    private static void rerunBatch(
-            List<Event> events, RerunRows rows, @Nullable RedeliveryWriter writer, Map<Outcome, Long> counts)
-            throws SQLException {
-        if (events.isEmpty()) {
-            return;
+    private void send(RawEventScan scan, TimeWindow window, RerunRows rows) throws SQLException {
+        try (RedeliveryWriter writer = new RedeliveryWriter(config, subscription.name())) {
+            scan.read(window, events -> {
+                Map<UUID, RerunRows.State> states = rows.read(rowsOf(events));
+                for (Event event : events) {
+                    RerunRows.State state = stateOf(event, states);
+                    if (state.outcome() == Outcome.UNDER_WAY) {
+                        writer.add(event.row().withRevision(state.revision()), Optional.of(event.content()));
+                    }
+                }
+                writer.flush();
+            });
         }
-        List<InboxRow> wanted = events.stream().map(Event::row).toList();
-        Map<UUID, RerunRows.State> states = writer == null ? rows.read(wanted) : rows.reopen(wanted);
-        for (Event event : events) {
-            RerunRows.State state = states.getOrDefault(event.row().id(), new RerunRows.State(Outcome.NOT_IN_INBOX, 0));
-            counts.merge(state.outcome(), 1L, Long::sum);
-            if (writer != null && (state.outcome() == Outcome.RERUN || state.outcome() == Outcome.UNDER_WAY)) {
-                writer.add(event.row().withRevision(state.revision()), Optional.of(event.content()));
-            }
-        }
-        if (writer != null) {
-            writer.flush();
-        }
+    }
+
+    private static List<InboxRow> rowsOf(List<Event> events) {
+        return events.stream().map(Event::row).toList();
+    }
+
+    private static RerunRows.State stateOf(Event event, Map<UUID, RerunRows.State> states) {
+        return states.getOrDefault(event.row().id(), new RerunRows.State(Outcome.NOT_IN_INBOX, 0));
     }
 }

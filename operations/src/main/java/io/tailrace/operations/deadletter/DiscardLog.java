@@ -1,0 +1,78 @@
+package io.tailrace.operations.deadletter;
+
+import io.tailrace.broker.CompactedTopicReader;
+import io.tailrace.broker.DeadLetterIds;
+import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Reason;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+/**
+ * The dead letters of one channel that were discarded or have expired, as recorded in the operations topic.
+ *
+ * <p>Each has a record with the key {@code cleared/<channel>/<dead letter's key>/<request id>}. Its headers {@code ce_id},
+ * {@code ce_source}, {@code tailrace-seq} and {@code ce_partitionkey} tell it from other rows with that id. Records of
+ * older releases have no headers, and stand for all rows with the id in their key.
+ */
+public final class DiscardLog {
+
+    /** The detail of letters that went with their subscription. One that is added again under that name starts anew. */
+    static final String FORGOTTEN = "subscription forgotten";
+
+    /** Longer than another writer's transaction may stay open. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
+
+    /** A raw record shows these faults itself, so that a corrected row with the same id need not be left out. */
+    private static final List<Reason> EVIDENT = List.of(Reason.MALFORMED, Reason.NAME_INVALID, Reason.VERSION_MISMATCH);
+
+    private final String channel;
+    private final Set<String> letterIds = new HashSet<>();
+    private final Set<String> rowIds = new HashSet<>();
+
+    private DiscardLog(String channel) {
+        this.channel = channel;
+    }
+
+    public static DiscardLog read(TailraceConfig config, String channel) {
+        DiscardLog log = new DiscardLog(channel);
+        new CompactedTopicReader(config.kafka(), config.topicNames().operations())
+                .scan(partition -> true, READ_TIMEOUT, log::add);
+        return log;
+    }
+
+    /** @param headers of the row, with its whole {@code tailrace-seq} */
+    public boolean contains(String rowId, Headers headers) {
+        return rowIds.contains(rowId) || letterIds.contains(DeadLetterIds.of(channel, rowId, headers));
+    }
+
+    /** The headers of a dead letter's record. */
+    static Headers headersOf(DeadLetter letter) {
+        return DeadLetterIds.identityHeaders(letter.headers()).with(HeaderName.CE_ID, letter.rowId());
+    }
+
+    private void add(ConsumerRecord<byte[], byte[]> record) {
+        String prefix = "cleared/" + channel + "/";
+        String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
+        if (!key.startsWith(prefix) || record.value() == null) {
+            return;
+        }
+        String line = Bytes.of(record.value()).utf8().split(" by=", 2)[0];
+        if (line.contains(FORGOTTEN)) {
+            return;
+        }
+        Headers headers = KafkaHeaders.fromKafka(record.headers());
+        String rowId = DeadLetterIds.rowId(key.substring(prefix.length()).split("/", 2)[0]);
+        if (headers.text(HeaderName.SEQ).isPresent()) {
+            letterIds.add(DeadLetterIds.of(channel, rowId, headers));
+        } else if (EVIDENT.stream().noneMatch(reason -> line.endsWith(" reason=" + reason.text()))) {
+            rowIds.add(rowId);
+        }
+    }
+}

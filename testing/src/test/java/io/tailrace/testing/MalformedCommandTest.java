@@ -1,0 +1,37 @@
+package io.tailrace.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
+import io.tailrace.schema.Scope;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+class MalformedCommandTest {
+
+    @Test
+    void commandThatAnEngineWouldRefuseIsDead(Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            Ownership ownership = Ownership.of(new Namespace(stack.namespace()), stack.database());
+            Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, ownership);
+            stack.execute("INSERT INTO tailrace.internal_command (command_name, payload, headers)"
+                    + " VALUES ('bill', '{}', '{\"total\": 1}')");
+            connection.setAutoCommit(false);
+            Handlers handlers =
+                    Handlers.of(CommandHandler.of("bill", Object.class, (any, command) -> Result.success()));
+            TailraceTesting testing = TailraceTesting.on(connection, handlers);
+
+            assertThat(testing.run(testing.scheduled().only().id()).reason()).contains(Reason.MALFORMED);
+        }
+    }
+}
