@@ -7,7 +7,10 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.recovery.RecoveryRequest.RecoveryMode;
+import io.tailrace.engine.source.SourceConnections;
+import io.tailrace.engine.source.SourceDatabase;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.PublicationCheck;
 import io.tailrace.schema.Schema;
@@ -72,6 +75,20 @@ class RowShapeChangesTest {
             stack.execute("ALTER SCHEMA elsewhere RENAME TO tailrace", insert(OUTBOX, 4));
             assertThat(payloads(stack, 4)).containsExactly("1", "2", "3", "4");
         }
+    }
+
+    /** Otherwise unsigned messages would pass, and the rows of moved tables would become dead letters. */
+    @Test
+    void renamedSchemaIsNotTakenForOneWithoutKeyOrMovedTables(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        TailraceConfig config = EngineFixture.config(stack);
+        SourceDatabase source = new SourceDatabase(new SourceConnections(config.source()), PreflightCheck.of(config));
+        assertThat(source.messageKeys().read()).isNotNull();
+        assertThat(source.movedTables().definition("any")).isEmpty();
+
+        stack.execute("ALTER SCHEMA tailrace RENAME TO elsewhere");
+        assertThatThrownBy(() -> source.messageKeys().read()).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> source.movedTables().definition("any")).isInstanceOf(IllegalStateException.class);
     }
 
     /** The slot holds an event of emit, so the engine itself has to get past the row. */

@@ -9,7 +9,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 
-/** Reads the captured tables from the catalogs. Needs no privilege and takes no lock on them, so DDL cannot block it. */
+/** Reads Tailrace's tables from the catalogs. Takes no lock on the captured ones, so their DDL cannot block it. */
 final class CapturedTableReader {
 
     private static final String OID = """
@@ -37,6 +37,17 @@ final class CapturedTableReader {
         return List.of(
                 read(connection, names.schema(), names.outbox(), CapturedColumns.OUTBOX),
                 read(connection, names.schema(), names.internalCommand(), CapturedColumns.COMMAND));
+    }
+
+    /**
+     * Whether an optional table or view of Tailrace's schema exists.
+     *
+     * @throws SQLException if the schema itself has another name now, because its absence then proves nothing
+     */
+    static boolean exists(Connection connection, TableNames names, String qualified) throws SQLException {
+        String query = "SELECT to_regclass(?) IS NOT NULL, (SELECT 1 FROM %s LIMIT 0)"
+                .formatted(names.qualified(TableNames.SOURCE));
+        return Sql.one(connection, query, row -> row.getBoolean(1), qualified);
     }
 
     private static CapturedTable read(Connection connection, String schema, String name, List<String> captured)

@@ -44,7 +44,7 @@ public interface MessageKeys {
                         "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
                         row -> row.getLong(1));
                 Policy open = new Policy(null, Long.MAX_VALUE, now);
-                if (!Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", view)) {
+                if (!CapturedTableReader.exists(connection, tables, view)) {
                     return open;
                 }
                 return Sql.first(connection, required, row -> {

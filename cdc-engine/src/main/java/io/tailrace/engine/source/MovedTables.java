@@ -32,7 +32,7 @@ public interface MovedTables {
         String table = tables.qualified(TABLE);
         return id -> {
             try (Connection connection = connections.openSql("tailrace engine")) {
-                if (!Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table)) {
+                if (!CapturedTableReader.exists(connection, tables, table)) {
                     return Optional.empty();
                 }
                 // The slot decides, not the mark, which stays if the move is interrupted. A lost slot confirms no more.
