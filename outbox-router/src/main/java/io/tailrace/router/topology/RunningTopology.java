@@ -7,19 +7,26 @@ import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.flow.RouterContext;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.streams.CloseOptions;
+import org.apache.kafka.streams.KafkaClientSupplier;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.Topology;
 import org.apache.kafka.streams.errors.StreamsException;
+import org.apache.kafka.streams.processor.internals.TaskExecutionMetadata;
+import org.apache.kafka.streams.processor.internals.TopologyMetadata;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,7 +81,7 @@ public final class RunningTopology implements AutoCloseable {
                 .values();
         IntakeGate gate = destinations.gate();
         try {
-            this.streams = new KafkaStreams(
+            this.streams = new PausableStreams(
                     RouterTopology.build(dependencies),
                     settings,
                     new RouterClientSupplier(
@@ -83,8 +90,7 @@ public final class RunningTopology implements AutoCloseable {
                             destinations.registry(),
                             failureHandler,
                             offsetInitializer,
-                            config),
-                    new MonotonicTime(Time.SYSTEM));
+                            config));
         } catch (StreamsException e) {
             throw stateDirectory.translateError(e);
         }
@@ -133,6 +139,53 @@ public final class RunningTopology implements AutoCloseable {
                 healthListener.accept(State.STARTING, "rebalancing partitions and restoring state stores");
             case ERROR -> healthListener.accept(State.FAILED, "all stream threads have failed");
             default -> LOG.debug("Kafka Streams is {}", newState);
+        }
+    }
+
+    /**
+     * Kafka Streams with a pause that stops records and timers, while stores are still restored.
+     *
+     * <p>The ordinary pause also stops the state updater. That throws when it resumes a standby task ("The changelog
+     * reader is not restoring active tasks"), which would fail the threads at the end of every outage. Threads and
+     * updater read the same set of paused topologies, so this class gives the threads a set of their own.
+     */
+    static final class PausableStreams extends KafkaStreams {
+
+        private final Set<String> paused = ConcurrentHashMap.newKeySet();
+        private final boolean hasOwnPause;
+
+        PausableStreams(Topology topology, Properties settings, KafkaClientSupplier clients) {
+            super(topology, settings, clients, new MonotonicTime(Time.SYSTEM));
+            this.hasOwnPause = installOwnPause();
+        }
+
+        private boolean installOwnPause() {
+            try {
+                Field field = TaskExecutionMetadata.class.getDeclaredField("pausedTopologies");
+                field.setAccessible(true);
+                field.set(topologyMetadata.taskExecutionMetadata(), paused);
+                return true;
+            } catch (ReflectiveOperationException | RuntimeException e) {
+                LOG.info(
+                        "With this release of Kafka Streams, threads may be replaced after an outage: {}",
+                        e.toString());
+                return false;
+            }
+        }
+
+        @Override
+        public void pause() {
+            if (hasOwnPause) {
+                paused.add(TopologyMetadata.UNNAMED_TOPOLOGY);
+            } else {
+                super.pause();
+            }
+        }
+
+        @Override
+        public void resume() {
+            paused.clear();
+            super.resume();
         }
     }
 }
