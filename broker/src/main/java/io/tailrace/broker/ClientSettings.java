@@ -89,7 +89,7 @@ public final class ClientSettings {
             properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Long.toString(PATIENCE.toMillis()));
             properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, Long.toString(PATIENCE.toMillis() / 2));
         }
-        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles());
+        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles(), kafka.markerBugWarning());
     }
 
     private static Map<String, Object> common(KafkaConfig kafka) {

@@ -12,11 +12,14 @@ import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeProducersResult;
 import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +41,7 @@ public record HangingTransaction(
 
     /**
      * Finds the hanging transactions of producers that are not writing. Waits for a leader of each partition. Finds
-     * none if the cluster lacks the calls, or the principal may not read the partitions.
+     * none if the cluster lacks or refuses the calls, as it does if the principal may not read the partitions.
      */
     public static List<HangingTransaction> find(
             Admin admin, Collection<String> transactionalIds, Collection<TopicPartition> partitions) {
@@ -46,12 +49,7 @@ public record HangingTransaction(
             if (openProducers(admin, partitions).isEmpty()) {
                 return List.of();
             }
-            Map<Long, String> ended = new HashMap<>();
-            AdminCalls.await(admin.describeTransactions(transactionalIds).all()).forEach((id, transaction) -> {
-                if (ENDED.contains(transaction.state())) {
-                    ended.put(transaction.producerId(), id);
-                }
-            });
+            Map<Long, String> ended = endedProducers(admin, transactionalIds);
             List<HangingTransaction> found = new ArrayList<>();
             // Asked again, because a marker may have been under way the first time.
             for (Map.Entry<TopicPartition, ProducerState> open : openProducers(admin, partitions)) {
@@ -63,10 +61,29 @@ public record HangingTransaction(
                 }
             }
             return found;
-        } catch (UnsupportedVersionException | AuthorizationException e) {
+        } catch (RetriableException | AuthenticationException outage) {
+            throw outage;
+        } catch (ApiException e) {
             LOG.info("Cannot look for hanging Kafka transactions: {}", e.getMessage());
             return List.of();
         }
+    }
+
+    /** Returns the transactional ids without a running transaction, by their producer id. */
+    private static Map<Long, String> endedProducers(Admin admin, Collection<String> transactionalIds) {
+        Map<Long, String> ended = new HashMap<>();
+        for (String id : transactionalIds) {
+            try {
+                TransactionDescription transaction =
+                        AdminCalls.await(admin.describeTransactions(List.of(id)).description(id));
+                if (ENDED.contains(transaction.state())) {
+                    ended.put(transaction.producerId(), id);
+                }
+            } catch (TransactionalIdNotFoundException expired) {
+                // It gets a new producer id, whose markers decide nothing for the old one.
+            }
+        }
+        return ended;
     }
 
     private static List<Map.Entry<TopicPartition, ProducerState>> openProducers(

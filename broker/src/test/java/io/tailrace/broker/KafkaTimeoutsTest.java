@@ -32,6 +32,16 @@ class KafkaTimeoutsTest {
     }
 
     @Test
+    void otherTimeoutsKeepTheMarkerBugAcknowledged() {
+        KafkaConfig kafka = new KafkaConfig("nowhere:9092", Map.of(), Map.of(), false);
+
+        assertThat(List.of(
+                        ClientSettings.withPatience(kafka),
+                        ClientSettings.withShortTimeouts(kafka, Duration.ofSeconds(1))))
+                .noneMatch(KafkaConfig::markerBugWarning);
+    }
+
+    @Test
     void requestOutlastsTheBrokersWaitForRecords() {
         KafkaConfig kafka = new KafkaConfig("nowhere:9092", Map.of("fetch.max.wait.ms", "15000"));
 
