@@ -20,6 +20,9 @@ final class CommandKeys {
 
     private static final String PENDING = " WHERE ((status = 'PENDING'::text) AND (dedup_key IS NOT NULL))";
 
+    private static final String LOCK =
+            "SELECT WHERE pg_catalog.%s(pg_catalog.hashtextextended('tailrace rebuild keys ' || ?, 0))";
+
     /** @param definition as {@code shape.sql} prints it */
     private record Key(String index, String definition, Element former) {}
 
@@ -67,7 +70,7 @@ final class CommandKeys {
             return false;
         }
         MigrationLock lock = new MigrationLock(connection, tables.schema(), MigrationLock.MAX_ATTEMPTS, progress);
-        lock.runExclusively(() -> {
+        runAlone(connection, tables, () -> {
             for (Key key : KEYS) {
                 if (!"valid"
                         .equals(SchemaShape.read(connection, tables)
@@ -83,6 +86,29 @@ final class CommandKeys {
                     () -> SchemaJdbc.run(connection, SqlTemplate.of(tables).fillResource("drop_former_keys.sql")));
         });
         return true;
+    }
+
+    /**
+     * Keeps other rebuilds out, without waiting and without the migration's lock. A session that waits for a lock has a
+     * snapshot, for which a concurrent build waits in turn. A pooler prevents session locks.
+     */
+    private static void runAlone(Connection connection, TableNames tables, SchemaJdbc.SqlAction work)
+            throws SQLException {
+        if (!SchemaJdbc.isDirect(connection)) {
+            work.run();
+            return;
+        }
+        if (!SchemaJdbc.exists(connection, LOCK.formatted("pg_try_advisory_lock"), tables.schema())) {
+            throw new SQLException(
+                    "another session is already rebuilding the keys of the command table. Fix: let it finish", "55P03");
+        }
+        try {
+            work.run();
+        } finally {
+            if (!connection.isClosed()) {
+                SchemaJdbc.exists(connection, LOCK.formatted("pg_advisory_unlock"), tables.schema());
+            }
+        }
     }
 
     /** A concurrent build cannot run in a transaction, so the timeout is lifted for the session. */

@@ -14,12 +14,16 @@ final class UnsignedMessages {
 
     private static final int POLLS_PER_REPORT = 300;
 
-    /** Every transaction holds a lock on its virtual id. Leaves out vacuum and the readers of slots, which write no message. */
+    /**
+     * Every transaction holds a lock on its virtual id. Leaves out those that write no message: vacuum, the readers of slots,
+     * and the one that holds upkeep's lock behind a pooler, which never ends.
+     */
     private static final String OPEN_TRANSACTIONS = """
             SELECT format('pid %s (%s, transaction %s)', a.pid, a.usename, l.virtualxid)
             FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a ON a.pid = l.pid
             WHERE l.locktype = 'virtualxid' AND l.granted AND l.mode = 'ExclusiveLock'
                 AND a.datname = current_database() AND a.usesysid IS NOT NULL AND a.pid <> pg_catalog.pg_backend_pid()
+                AND NOT (a.application_name = 'tailrace upkeep' AND a.backend_xid IS NULL AND a.backend_xmin IS NULL)
                 AND NOT EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.active_pid = a.pid)""";
 
     private static final String PREPARED_TRANSACTIONS =

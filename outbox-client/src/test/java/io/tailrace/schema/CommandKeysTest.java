@@ -2,6 +2,7 @@ package io.tailrace.schema;
 
 import static io.tailrace.schema.SchemaTestDatabase.rows;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.client.Command;
@@ -77,6 +78,24 @@ class CommandKeysTest {
                     .containsExactly("REJECTED");
             assertDeduplicates(connection, "after");
             assertThat(rows(connection, INSERT_ONCE)).isEmpty();
+        }
+    }
+
+    @Test
+    void rebuildAdmitsAMigrationButNoSecondRebuild(Stack stack) throws Exception {
+        try (Connection connection = stack.connect();
+                Connection other = stack.connect()) {
+            Ownership ownership = SchemaTestDatabase.ownership(stack);
+            UpgradeTest.installReleaseInUse(connection, ownership);
+            migrate(stack, connection);
+            Migrator impatient = new Migrator(other, TableNames.DEFAULT, Scope.ALL, ownership, 1, line -> {});
+
+            assertThat(Schema.rebuildCommandKeys(connection, TableNames.DEFAULT, building -> {
+                        assertThatCode(() -> impatient.migrate(Grants.NONE)).doesNotThrowAnyException();
+                        assertThatThrownBy(() -> Schema.rebuildCommandKeys(other, TableNames.DEFAULT, line -> {}))
+                                .hasMessageContaining("another session is already rebuilding");
+                    }))
+                    .isTrue();
         }
     }
 

@@ -45,6 +45,22 @@ class MessageAndInboxAccessTest {
     }
 
     @Test
+    void refusalDoesNotWaitForTheLockThatUpkeepHoldsBehindAPooler(Stack stack) throws Exception {
+        SchemaTestDatabase.migrate(stack);
+        try (Connection connection = stack.connect();
+                Connection holder = stack.connect()) {
+            Schema.acceptUnsignedMessages(connection, TableNames.DEFAULT);
+            SchemaJdbc.run(holder, "SET application_name = 'tailrace upkeep'");
+            SchemaJdbc.run(holder, "BEGIN; SELECT pg_try_advisory_xact_lock(1); SET LOCAL lock_timeout = 0");
+
+            assertThat(Schema.refuseUnsignedMessages(connection, TableNames.DEFAULT, waiting -> {
+                        throw new AssertionError(waiting);
+                    }))
+                    .isTrue();
+        }
+    }
+
+    @Test
     void reservedNameIsOpenOnlyToItsRoles(Stack stack) throws Exception {
         String billing = stack.namespace() + "_billing";
         String other = stack.namespace() + "_other";
