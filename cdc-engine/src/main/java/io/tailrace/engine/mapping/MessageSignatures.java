@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * Decides whether the SQL function {@code write_message} wrote a WAL message. That function writes the signature as a
  * message of its own just before. A restart reads a transaction from its beginning, so the two are never parted.
  *
- * <p>A message is refused only by a policy that was read after its commit, so a changed key or policy never refuses a
- * genuine one. Not thread-safe: each run has its own instance.
+ * <p>A message is refused only by a policy that was read after its commit, so a stale one never refuses a genuine
+ * message. Not thread-safe: each run has its own instance.
  */
 public final class MessageSignatures {
 

@@ -57,8 +57,11 @@ public interface MessageKeys {
                         })
                         .orElse(open);
             } catch (SQLException e) {
+                String fix = "42501".equals(e.getSQLState())
+                        ? ". Fix: GRANT SELECT ON " + view + " TO the engine's role"
+                        : "";
                 throw new IllegalStateException(
-                        "cannot read the key of WAL messages from %s: %s".formatted(view, e.getMessage()), e);
+                        "cannot read the key of WAL messages from %s: %s%s".formatted(view, e.getMessage(), fix), e);
             }
         };
     }
