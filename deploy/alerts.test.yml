@@ -398,6 +398,51 @@ tests:
               runbook: runbooks/TailraceDestinationDown.md
       - {alertname: TailraceDestinationDown, eval_time: 11m}
 
+  - name: a subscription waits for its topics
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_router_subscription_waiting{x="billing"}', values: _x5 1x4 stale}
+    alert_rule_test:
+      - {alertname: TailraceSubscriptionWaiting, eval_time: 5m}
+      - alertname: TailraceSubscriptionWaiting
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, x: billing}
+            exp_annotations:
+              summary: The retries and dead letters of subscription billing wait for one of its topics.
+              runbook: runbooks/TailraceSubscriptionWaiting.md
+      - {alertname: TailraceSubscriptionWaiting, eval_time: 11m}
+
+  - name: an internal topic was deleted
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_router_topic_lost{topic="shop.commands",source="shop"}', values: _x5 1x4 stale}
+    alert_rule_test:
+      - {alertname: TailraceTopicLost, eval_time: 4m}
+      - alertname: TailraceTopicLost
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, source: shop, topic: shop.commands}
+            exp_annotations:
+              summary: The topic shop.commands was deleted, and the rows of shop are not restored yet.
+              runbook: runbooks/TailraceTopicLost.md
+      - {alertname: TailraceTopicLost, eval_time: 11m}
+
+  - name: a destination is hidden from a subscription
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_executor_hidden_topics{source="shop",subscription="billing"}', values: 0x4 1x4 0x4}
+    alert_rule_test:
+      - {alertname: TailraceTopicHidden, eval_time: 5m}
+      - alertname: TailraceTopicHidden
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, source: shop, subscription: billing}
+            exp_annotations:
+              summary: Subscription billing may not describe a topic that has events for it.
+              runbook: runbooks/TailraceTopicHidden.md
+      - {alertname: TailraceTopicHidden, eval_time: 11m}
+
   - name: an internal topic is not a destination
     interval: 1m
     input_series:

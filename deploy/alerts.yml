@@ -149,6 +149,26 @@ groups:
         annotations:
           summary: Events wait for the topic {{ $labels.topic }}.
           runbook: runbooks/TailraceDestinationDown.md
+      - alert: TailraceSubscriptionWaiting
+        expr: max by (namespace, x) (tailrace_router_subscription_waiting) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The retries and dead letters of subscription {{ $labels.x }} wait for one of its topics.
+          runbook: runbooks/TailraceSubscriptionWaiting.md
+      - alert: TailraceTopicLost
+        expr: max by (namespace, source, topic) (tailrace_router_topic_lost) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The topic {{ $labels.topic }} was deleted, and the rows of {{ $labels.source }} are not restored yet.
+          runbook: runbooks/TailraceTopicLost.md
+      - alert: TailraceTopicHidden
+        expr: max by (namespace, source, subscription) (tailrace_executor_hidden_topics) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Subscription {{ $labels.subscription }} may not describe a topic that has events for it.
+          runbook: runbooks/TailraceTopicHidden.md
       - alert: TailraceKeysStopped
         expr: sum by (namespace) (tailrace_router_stopped_keys) > 0
         for: 1m

@@ -172,6 +172,14 @@ public record GroupOffsetInitializer(
                         .collect(Collectors.toSet());
     }
 
+    /** Lets the groups of a recreated topic initialize their offsets again. */
+    static void startOver(String topic, OperationsTopic operations) {
+        operations.write(
+                KEY_PREFIX,
+                groupsReading(topic, operations.kafka(), operations.name()).stream()
+                        .collect(Collectors.toMap(group -> group + "/" + topic, group -> INITIALIZING)));
+    }
+
     /** Whether the group has offsets for the topic or has started to initialize them. */
     public boolean hasStarted(String topic) {
         return readStates().containsKey(topic)

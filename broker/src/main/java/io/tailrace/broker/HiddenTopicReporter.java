@@ -22,32 +22,33 @@ public final class HiddenTopicReporter {
     private final Set<String> reported = new HashSet<>();
 
     /**
-     * Logs each hidden topic once, and again if it was visible in between.
+     * Returns the hidden topics. Logs each once, and again if it was visible in between.
      *
      * @param wanted the topics that the subscription reads if they exist
      * @param listed the topics that the cluster lists
      */
-    public void report(Admin admin, KafkaConfig kafka, String subscription, List<String> wanted, Set<String> listed) {
-        reported.removeAll(listed);
-        List<String> absent = wanted.stream()
-                .filter(topic -> !listed.contains(topic) && !reported.contains(topic))
-                .toList();
-        if (absent.isEmpty()) {
-            return;
-        }
+    public Set<String> report(
+            Admin admin, KafkaConfig kafka, String subscription, List<String> wanted, Set<String> listed) {
+        Set<String> hidden = new HashSet<>();
+        List<String> absent =
+                wanted.stream().filter(topic -> !listed.contains(topic)).toList();
         admin.describeTopics(absent).topicNameValues().forEach((topic, future) -> {
             try {
                 AdminCalls.await(future);
             } catch (TopicAuthorizationException e) {
-                reported.add(topic);
-                LOG.warn(
-                        "Subscription {} may not describe topic {}; events there are not handled. {}",
-                        subscription,
-                        topic,
-                        KafkaErrors.grantAdvice(kafka.bootstrapServers(), "Read", "--topic " + topic));
+                hidden.add(topic);
+                if (reported.add(topic)) {
+                    LOG.warn(
+                            "Subscription {} may not describe topic {}; events there are not handled. {}",
+                            subscription,
+                            topic,
+                            KafkaErrors.grantAdvice(kafka.bootstrapServers(), "Read", "--topic " + topic));
+                }
             } catch (UnknownTopicOrPartitionException | InvalidTopicException missing) {
                 LOG.trace("Topic {} does not exist", topic, missing);
             }
         });
+        reported.retainAll(hidden);
+        return hidden;
     }
 }

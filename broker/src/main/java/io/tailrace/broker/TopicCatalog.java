@@ -38,14 +38,26 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
     }
 
     /**
-     * Returns the topics that the router writes, except destinations, the audit feed and changelogs. The router consumes
-     * no rows while any of them is unwritable.
+     * Returns the topics that the router writes, except destinations, the audit feed and changelogs.
      */
     public List<TopicSpec> routerOutputTopics(List<String> subscriptions) {
         List<TopicSpec> all = new ArrayList<>(List.of(commands()));
         List.of(Topics.EVENTS, Topics.COMMANDS).forEach(channel -> all.addAll(channelTopics(channel)));
         subscriptions.forEach(channel -> all.addAll(channelTopics(channel)));
         return List.copyOf(all);
+    }
+
+    /**
+     * Returns the topics of a channel that are recreated while the parts run. The tables hold their rows, so {@code
+     * tailrace reconcile} can restore them. The retry topic of commands is not among them, because the router's
+     * topology cannot run without it.
+     */
+    public List<TopicSpec> restorableTopics(String channel) {
+        return switch (channel) {
+            case Topics.EVENTS -> List.of();
+            case Topics.COMMANDS -> List.of(commands(), redelivery(channel), deadLetters(channel));
+            default -> channelTopics(channel);
+        };
     }
 
     /** Returns the topics that the executor reads or writes, except destinations. */

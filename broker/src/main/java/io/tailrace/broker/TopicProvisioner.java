@@ -106,6 +106,21 @@ public final class TopicProvisioner {
         }
     }
 
+    /**
+     * Returns, for each existing topic that differs from its spec, the differences and the commands that fix them. Added
+     * partitions are accepted, because {@link KeyPartitions} keeps them empty.
+     */
+    public Map<String, String> mismatches(Collection<TopicSpec> specs) {
+        Map<String, TopicSpec.ActualTopic> found = describe(specs);
+        Map<String, String> messages = new HashMap<>();
+        for (TopicSpec spec : specs) {
+            Optional.ofNullable(found.get(spec.name())).stream()
+                    .flatMap(actual -> spec.allowingMorePartitions().compare(actual, bootstrapServers).stream())
+                    .forEach(each -> messages.merge(spec.name(), each.message(), (one, other) -> one + "; " + other));
+        }
+        return messages;
+    }
+
     /** Logs each setting only once, because the set of settings that a cluster reports does not change. */
     private static void logUnreportedSettings(List<TopicSpec> specs, Map<String, TopicSpec.ActualTopic> found) {
         specs.stream()
@@ -134,6 +149,7 @@ public final class TopicProvisioner {
     }
 
     /** Creates a topic asynchronously. The result also completes normally if the topic already exists. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback passes every outcome to the result.
     public CompletionStage<Void> createAsync(TopicSpec spec, Duration timeout) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         CreateTopicsOptions options = new CreateTopicsOptions()

@@ -146,6 +146,7 @@ final class ChannelWorkers implements AutoCloseable {
             Optional<Duration> wait = Optional.of(Duration.ZERO);
             while (wait.isPresent() && refreshLoop.sleep(wait.get())) {
                 wait = Objects.requireNonNull(source).refresh(admin);
+                firstRefresh.countDown();
             }
             refreshLoop.stop();
         } catch (StartRefused refused) {
@@ -191,6 +192,11 @@ final class ChannelWorkers implements AutoCloseable {
 
     void markReady() {
         sourceHealth = Health.ready();
+    }
+
+    /** Makes the channel unready until {@link #markReady}. Its consumer goes on. */
+    void markWaiting(String problem) {
+        sourceHealth = new Health(State.WAITING, problem);
     }
 
     /** Null before {@link #consume}. */

@@ -2,12 +2,10 @@ package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.CheckpointWriter;
-import io.tailrace.broker.GroupOffsetInitializer;
 import io.tailrace.broker.KafkaPropertiesValidator;
 import io.tailrace.broker.MarkerBugCheck;
 import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicGeneration;
 import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
@@ -19,8 +17,8 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.consumer.CommandTopics;
 import io.tailrace.executor.consumer.ConsumerSpec;
-import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.HandlerMetrics;
@@ -51,13 +49,14 @@ public final class CommandExecutor implements Part {
     /** How long {@link #start} waits for the Kafka checks before they continue in the background. */
     private static final Duration KAFKA_CHECK_TIMEOUT = Duration.ofSeconds(10);
 
-    /** How often an executor without command handlers looks for executors that have some. */
-    private static final Duration STANDBY_CHECK_INTERVAL = Duration.ofSeconds(2);
+    /** How often the executor looks for recreated topics and, if it has no command handlers, for peers with some. */
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
 
     private final TailraceConfig config;
     private final Clock clock;
     private final MeterRegistry registry;
     private final ChannelWorkers workers;
+    private final CommandTopics commandTopics;
 
     private final List<ChannelWorkers> subscriptions = new CopyOnWriteArrayList<>();
 
@@ -85,6 +84,7 @@ public final class CommandExecutor implements Part {
         this.clock = clock;
         this.registry = registry;
         this.workers = new ChannelWorkers(config, Topics.COMMANDS, registry);
+        this.commandTopics = new CommandTopics(config);
     }
 
     @Override
@@ -189,16 +189,16 @@ public final class CommandExecutor implements Part {
         }
     }
 
-    /** The topics of commands are fixed, so only an executor without command handlers needs a further refresh. */
     private Optional<Duration> refreshCommands(Admin admin, PeerDiscovery peers) {
         if (workers.startedConsumer() == null) {
             ConsumerSpec consumerSpec = prepareTopics(admin, peers);
             peers.updateStandby(admin);
             joinGroup(peers, consumerSpec);
         } else {
+            commandTopics.refresh(admin);
             peers.updateStandby(admin);
         }
-        return peers.hasOwnHandlers() ? Optional.empty() : Optional.of(STANDBY_CHECK_INTERVAL);
+        return Optional.of(REFRESH_INTERVAL);
     }
 
     private ConsumerSpec prepareTopics(Admin admin, PeerDiscovery peers) {
@@ -209,12 +209,7 @@ public final class CommandExecutor implements Part {
         new PartitionCountCheck(admin, config)
                 .ensureTopics(provisioner, catalog.executorTopics(config.subscriptionNames()), List.of());
         MarkerBugCheck.logOnce(admin, config.kafka());
-        new GroupOffsetInitializer(admin, config, ExecutorConsumer.commandGroup(config))
-                .withTransactional(ExecutorConsumer.isTransactional(config))
-                .ensureOffsets(ExecutorConsumer.commandTopics(config));
-        int generation = TopicGeneration.of(topics.commands(), admin, config.kafka(), topics.operations());
-        return ConsumerSpec.ofCommands(config, generation, peers.clientIdSuffix())
-                .standingBy(peers::standsBy);
+        return commandTopics.prepare(admin, peers.clientIdSuffix()).standingBy(peers::standsBy);
     }
 
     private synchronized void joinGroup(PeerDiscovery peers, ConsumerSpec consumerSpec) {

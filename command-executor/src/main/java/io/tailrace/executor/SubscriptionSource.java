@@ -1,8 +1,9 @@
 package io.tailrace.executor;
 
 import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.HiddenTopicReporter;
 import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.TopicCatalog;
+import io.tailrace.broker.TopicProvisioner;
 import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.RetentionConfig;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -40,18 +42,20 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
 
     private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(3);
 
+    private static final Duration CREATE_TIMEOUT = Duration.ofSeconds(10);
+
     private final TailraceConfig config;
     private final Supplier<RoutesConfig> routes;
     private final SubscriptionConfig subscription;
     private final Clock clock;
     private final ChannelWorkers workers;
     private final String redeliveryTopic;
-    private final HiddenTopicReporter hidden = new HiddenTopicReporter();
+    private final HiddenDestinations hidden;
 
     /** The topics being consumed, including the redelivery topic. */
     private volatile List<String> topics = List.of();
 
-    /** The hash of each routed topic's id; set before the topic is consumed. */
+    /** The hash of each topic's id; set before the topic is consumed. */
     private final Map<String, String> topicIdHashes = new ConcurrentHashMap<>();
 
     /** Whether all topics that existed at startup have offsets. */
@@ -73,6 +77,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         this.clock = clock;
         this.workers = workers;
         this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
+        this.hidden = new HiddenDestinations(config, subscription.name());
+        workers.metrics.registerHiddenTopics(hidden::count);
     }
 
     /** Returns the configuration of a subscription's workers. */
@@ -93,17 +99,36 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     @Override
     public Optional<Duration> refresh(Admin admin) {
         patterns.compareWithMembers(admin);
-        refreshTopics(admin);
+        SubscribedTopics wanted = topicsOf(subscription.events());
+        Map<String, TopicListing> existing = AdminCalls.await(admin.listTopics().namesToListings());
+        createOwnTopics(admin, existing.keySet());
+        refreshTopics(admin, wanted, existing);
+        hidden.update(admin, wanted, existing.keySet());
         if (started && patterns.role() != Role.AWAIT_HANDOVER) {
-            workers.markReady();
+            hidden.problem().ifPresentOrElse(workers::markWaiting, workers::markReady);
         }
         return Optional.of(started ? DISCOVERY_INTERVAL : RetryLoop.BACKOFF);
     }
 
-    private void refreshTopics(Admin admin) {
-        SubscribedTopics wanted = topicsOf(subscription.events());
-        Map<String, TopicListing> existing = AdminCalls.await(admin.listTopics().namesToListings());
-        hidden.report(admin, config.kafka(), subscription.name(), wanted.literalNames(), existing.keySet());
+    /** A router recreates them only if its configuration has the subscription. It reports those that stay missing. */
+    private void createOwnTopics(Admin admin, Set<String> existing) {
+        if (!config.topics().autoCreate()) {
+            return;
+        }
+        TopicProvisioner provisioner =
+                new TopicProvisioner(admin, config.kafka().bootstrapServers(), true);
+        new TopicCatalog(config.topicNames(), config.topics())
+                .restorableTopics(subscription.name()).stream()
+                        .filter(spec -> !existing.contains(spec.name()))
+                        .forEach(spec -> provisioner
+                                .createAsync(spec, CREATE_TIMEOUT)
+                                .exceptionally(error -> {
+                                    LOG.debug("Topic {} cannot be created", spec.name(), error);
+                                    return null;
+                                }));
+    }
+
+    private void refreshTopics(Admin admin, SubscribedTopics wanted, Map<String, TopicListing> existing) {
         SubscriptionOffsets offsets = offsets(admin);
         if (topics.isEmpty()) {
             new OffsetCheckpoint(config, offsets.group()).restore(admin);
@@ -115,12 +140,12 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
                 .filter(topic -> !topic.equals(redeliveryTopic))
                 .sorted()
                 .toList();
-        routed.forEach(topic -> topicIdHashes.put(
-                topic,
-                SubscriptionOffsets.topicIdHash(
-                        Objects.requireNonNull(existing.get(topic)).topicId())));
         List<String> all = new ArrayList<>(routed);
         all.add(redeliveryTopic);
+        all.stream()
+                .map(existing::get)
+                .filter(Objects::nonNull)
+                .forEach(topic -> topicIdHashes.put(topic.name(), SubscriptionOffsets.topicIdHash(topic.topicId())));
         if (started && all.equals(topics)) {
             return;
         }
@@ -174,7 +199,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         offsets.ensure(copies, oldestDeduplicatedOffset(config.retention(), clock));
         offsets.ensure(routed, OffsetSpec.earliest());
         // Must come last: the subscription counts as new until this topic has offsets.
-        offsets.initializer().ensureOffsets(List.of(redeliveryTopic));
+        offsets.ensure(List.of(redeliveryTopic), OffsetSpec.earliest());
     }
 
     /** Returns the oldest offset that the inbox still deduplicates. Older events would be handled twice. */

@@ -18,22 +18,19 @@ import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.deadletter.DeadLetterGuard;
-import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
 import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.metrics.BacklogMetrics;
-import io.tailrace.router.metrics.DeadLetterMetrics;
 import io.tailrace.router.metrics.RouterMetrics;
-import io.tailrace.router.output.DeadLetterFormat;
-import io.tailrace.router.output.RecordRedactor;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.topology.ChannelStates;
+import io.tailrace.router.topology.ChannelTopicMonitor;
 import io.tailrace.router.topology.DeadLetterMonitor;
 import io.tailrace.router.topology.DestinationMonitor;
 import io.tailrace.router.topology.DestinationMonitor.MonitoredTopics;
@@ -85,7 +82,6 @@ public final class OutboxRouter implements Part {
     private final TailraceConfig config;
     private final Topics topics;
     private final RouterMetrics metrics;
-    private final Map<String, DeadLetterMetrics> deadLetterMetricsByTopic = new LinkedHashMap<>();
 
     private final BacklogMetrics pending;
     private final HangingTransactionMonitor hanging;
@@ -97,7 +93,7 @@ public final class OutboxRouter implements Part {
     /** Run in reverse order. Guarded by itself, because {@link #close} can race with a start. */
     private final Deque<Runnable> closeActions = new ArrayDeque<>();
 
-    /** Describes the unavailable destinations that rows wait for, if any. */
+    /** Describes the unavailable destinations and subscription topics that rows wait for, if any. */
     private volatile Supplier<Optional<String>> destinationProblems = Optional::empty;
 
     /** Notified when the routes change, since an unavailable destination may no longer be needed. */
@@ -121,10 +117,7 @@ public final class OutboxRouter implements Part {
         this.topics = config.topicNames();
         this.metrics = new RouterMetrics(registry, clock);
         metrics.registerHangingTransaction(() -> hanging.problem().isPresent());
-        for (String channel : config.channels()) {
-            metrics.registerChannel(channel);
-            deadLetterMetricsByTopic.put(topics.deadLetters(channel), new DeadLetterMetrics(registry, clock, channel));
-        }
+        config.channels().forEach(metrics::deadLetters);
         Map<String, String> sources = new LinkedHashMap<>();
         config.eachSource()
                 .forEach(sourceConfig -> sources.put(
@@ -290,35 +283,45 @@ public final class OutboxRouter implements Part {
 
     private void startComponents(Admin admin, ReloadableRoutes routes, RouterOffsetInitializer firstOffsets) {
         TopicCatalog catalog = new TopicCatalog(topics, config.topics());
+        ChannelStates channels = firstOffsets.channelStates();
         MonitoredTopics watched = new MonitoredTopics(
-                catalog.routerOutputTopics(config.subscriptionNames()),
+                catalog.routerOutputTopics(List.of()),
+                channels::wrongSettingsOf,
                 catalog::destination,
                 config.topics().autoCreate(),
                 config.kafka().bootstrapServers());
         RouterGroupMembership membership = new RouterGroupMembership(admin, config);
         // Use a separate client: a topic creation quota throttles the whole connection.
         Admin creationAdmin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
+        register(
+                new ChannelTopicMonitor(admin, config, keeper(creationAdmin), channels, metrics).start(),
+                PeriodicTask::close);
         DestinationRegistry registry = register(new DestinationRegistry(config), DestinationRegistry::close);
         DestinationMonitor destinations = register(
                 new DestinationMonitor(admin, watched, keeper(creationAdmin), registry, membership, gate, metrics),
                 DestinationMonitor::close);
-        destinationProblems = destinations::describeUnavailable;
+        destinationProblems = () -> Stream.of(destinations.describeUnavailable(), channels.describeWaiting())
+                .flatMap(Optional::stream)
+                .reduce((one, other) -> one + "; " + other);
         routeChangeListener = destinations::onRoutesChanged;
         destinations.onRoutesChanged(maxRetryDelay(config.router()));
         RoutingDecider decider = new RoutingDecider(routes, destinations);
-        // Leave room for the delivery headers that the router adds.
-        InputLimits inputLimits = new InputLimits(config.topics().maxCarriedBytes() - HeaderName.MAX_DELIVERY_BYTES);
-        RowPolicies rules = new RowPolicies(inputLimits, limits, redactor(), deadLetterFormat());
+        RowPolicies rules = RowPolicies.of(config, limits);
         RouterContext context = new RouterContext(
-                topics, config.subscriptionNames(), decider, rules, metrics, clock, firstOffsets::readsRetryTopic);
-        startMetricCollectors(admin);
+                topics, config.subscriptionNames(), decider, rules, metrics, clock, channels::canDispatch);
+        startMetricCollectors(admin, channels);
         register(hanging.start(admin), PeriodicTask::close);
-        register(new DeadLetterGuard(config).start(), DeadLetterGuard::close);
+        register(new DeadLetterGuard(config, channels::channels).start(), DeadLetterGuard::close);
         register(new CheckpointWriter(config), CheckpointWriter::close);
         Function<String, Set<String>> begun =
                 topic -> GroupOffsetInitializer.groupsReading(topic, config.kafka(), topics.operations());
         register(
-                new TopicTrimmer(admin, RouterTopology.topicsToTrim(config), begun, TopicTrimmer.MIN_RECORD_AGE, clock)
+                new TopicTrimmer(
+                                admin,
+                                () -> RouterTopology.topicsToTrim(config, channels.usableSubscriptions()),
+                                begun,
+                                TopicTrimmer.MIN_RECORD_AGE,
+                                clock)
                         .start(),
                 TopicTrimmer::close);
         register(
@@ -335,9 +338,9 @@ public final class OutboxRouter implements Part {
 
     /** Returns an action that repeats the startup checks for skipped input records and altered source topics. */
     private Runnable startupChecks(Admin admin, RouterOffsetInitializer firstOffsets) {
-        Set<String> sources = Set.of(RouterTopology.inputTopics(topics, config.subscriptionNames()));
+        Set<String> sources = Set.copyOf(RouterTopology.inputTopics(topics));
         List<TopicSpec> sourceSpecs = new TopicCatalog(topics, config.topics())
-                .routerTopics(config.subscriptionNames()).stream()
+                .routerTopics(List.of()).stream()
                         .filter(spec -> sources.contains(spec.name()))
                         .toList();
         return () -> {
@@ -346,25 +349,11 @@ public final class OutboxRouter implements Part {
         };
     }
 
-    private void startMetricCollectors(Admin admin) {
-        register(new DeadLetterMonitor(config.kafka(), deadLetterMetricsByTopic), DeadLetterMonitor::close);
+    private void startMetricCollectors(Admin admin, ChannelStates channels) {
+        register(DeadLetterMonitor.of(config, channels, metrics), DeadLetterMonitor::close);
         Set<String> raw = Set.of(topics.rawEvents(), topics.rawCommands());
         String group = config.namespace().routerApplicationId();
         register(new RouterBacklogMonitor(admin, config.kafka(), group, raw, pending), RouterBacklogMonitor::close);
-    }
-
-    private RecordRedactor redactor() {
-        return new RecordRedactor(
-                config.redact().secrets(),
-                topics,
-                config.topics().maxCarriedBytes(),
-                config.redact().scrubs(),
-                config.subscriptions());
-    }
-
-    private DeadLetterFormat deadLetterFormat() {
-        return new DeadLetterFormat(
-                config.topics().maxCarriedBytes(), config.router().streamsErrorHeaders());
     }
 
     private void ensureTopics(Admin admin, List<TopicSpec> specs, List<TopicSpec> verifiedOnly) {

@@ -165,6 +165,7 @@ class AlertDrillsTest {
             assertThat(findings).contains("router waiting");
             String suspension = shell.follow(awaitAlert("TailraceRoutingSuspended"), "Look");
             shell.type(find("(kafka-topics.sh .*)", suspension));
+            shell.follow(awaitAlert("TailraceTopicLost"), "Fix");
         });
     }
 

@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.broker.TopicLosses;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -56,9 +57,12 @@ public final class ReconcileVerb extends Verb.OnOneSource {
         TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
         List<Reconciliation.Counts> counts;
         try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+            TopicLosses losses = new TopicLosses(loadedConfig);
+            List<TopicLosses.Loss> lost = dryRun ? List.of() : losses.open(loadedConfig.channels());
             counts = new Reconciliation(loadedConfig, Clock.systemUTC()).run(Optional.ofNullable(since), dryRun);
             counts.forEach(each ->
                     log.add("%s: %s sent".formatted(each.channel(), each.pending() + each.dead() + each.unhandled())));
+            losses.markReconciled(lost);
             log.complete();
         }
 

@@ -1,6 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Immutable, apart from the live views of topics and topic ids.
  *
  * @param topics called before every poll; while it is empty, the consumer stays out of the group
- * @param topicIdHashes the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each routed topic
+ * @param topicIdHashes the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each topic
  * @param patterns null for commands
  */
 public record ConsumerSpec(
@@ -28,22 +27,6 @@ public record ConsumerSpec(
 
     /** Two clients of one process must not have the same name. */
     private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
-
-    /**
-     * Returns the settings for consuming due commands.
-     *
-     * @param generation of the commands topic, see {@link io.tailrace.broker.TopicGeneration}
-     */
-    public static ConsumerSpec ofCommands(TailraceConfig config, int generation, String clientIdSuffix) {
-        List<String> topics = ExecutorConsumer.commandTopics(config);
-        return new ConsumerSpec(
-                ExecutorConsumer.commandGroup(config),
-                () -> topics,
-                new DueCommandDecoder(config.topicNames(), config.ceSource(), generation),
-                Map.of(),
-                clientIdSuffix,
-                null);
-    }
 
     /** Returns settings whose consumer stays out of the group while the condition holds. */
     public ConsumerSpec standingBy(BooleanSupplier condition) {

@@ -32,7 +32,8 @@ final class DueCommandDecoder implements DueRecordDecoder {
     /** A generation of the commands topic has 2^40 offsets in each partition; a place has room for 256 generations. */
     private static final int GENERATION_SHIFT = 40;
 
-    private final long firstPlace;
+    private final String commandsTopic;
+    private volatile long firstPlace;
     private final String redeliveryTopic;
     private final String ownSource;
     private final Set<String> loggedSources = new HashSet<>();
@@ -42,13 +43,20 @@ final class DueCommandDecoder implements DueRecordDecoder {
      * @param generation how often the commands topic was recreated
      */
     DueCommandDecoder(Topics topics, String ownSource, int generation) {
-        this.firstPlace = (long) generation << GENERATION_SHIFT;
-        if (firstPlace > Place.MAX_OFFSET) {
-            throw new StartRefused("topic " + topics.commands() + " was created again " + generation
-                    + " times, too often to keep commands in order: use a new namespace");
-        }
+        this.commandsTopic = topics.commands();
         this.redeliveryTopic = topics.redelivery(Topics.COMMANDS);
         this.ownSource = ownSource;
+        setGeneration(generation);
+    }
+
+    /** Call this before a recreated commands topic is read. Thread-safe. */
+    void setGeneration(int generation) {
+        long first = (long) generation << GENERATION_SHIFT;
+        if (first > Place.MAX_OFFSET) {
+            throw new StartRefused("topic " + commandsTopic + " was created again " + generation
+                    + " times, too often to keep commands in order: use a new namespace");
+        }
+        firstPlace = first;
     }
 
     /** The executors of another source read the same topics in their own group. */

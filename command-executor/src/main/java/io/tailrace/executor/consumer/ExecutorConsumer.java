@@ -238,7 +238,7 @@ public final class ExecutorConsumer implements AutoCloseable {
             Map<TopicPartition, Long> skippedTo = startOffsets.skipDeletedMarkers(consumer, e);
             if (skippedTo.isEmpty()) {
                 startOffsets.repair(consumer, e);
-                throw new KafkaException("a routed topic was recreated or truncated: " + e.partitions());
+                throw new KafkaException("a topic was recreated or truncated: " + e.partitions());
             }
             partitions.advanceTo(skippedTo);
             return;

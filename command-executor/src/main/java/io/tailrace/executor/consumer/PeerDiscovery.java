@@ -83,7 +83,7 @@ public final class PeerDiscovery {
         return DIGEST_PREFIX + ownDigest;
     }
 
-    public boolean hasOwnHandlers() {
+    private boolean hasOwnHandlers() {
         return !ownDigest.equals(NO_HANDLERS);
     }
 

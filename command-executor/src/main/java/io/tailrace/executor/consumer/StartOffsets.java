@@ -33,7 +33,7 @@ final class StartOffsets {
     private final ConsumerSpec spec;
     private final Duration timeout;
 
-    /** The id hash of each routed topic, as the current consumer first saw it. */
+    /** The id hash of each topic, as the current consumer first saw it. */
     private final Map<String, String> topicIdHashes = new HashMap<>();
 
     /** The {@linkplain PatternHandover tag} of each routed partition, from the last time that it was assigned. */
@@ -56,7 +56,7 @@ final class StartOffsets {
                         !each.getValue().equals(spec.topicIdHashes().getOrDefault(each.getKey(), each.getValue())));
     }
 
-    /** Empty for Tailrace's own topics. */
+    /** Empty if the topic's id is unknown. */
     String topicIdHash(TopicPartition partition) {
         return Objects.requireNonNullElse(
                 topicIdHashes.computeIfAbsent(partition.topic(), spec.topicIdHashes()::get), "");
@@ -99,9 +99,14 @@ final class StartOffsets {
         PatternHandover.Patterns patterns = spec.patterns();
         if (patterns != null) {
             readable.replaceAll((partition, offset) ->
-                    topicIdHash(partition).isEmpty() ? offset : takeOver(consumer, patterns, partition, offset));
+                    isRouted(partition) ? takeOver(consumer, patterns, partition, offset) : offset);
         }
         return readable;
+    }
+
+    /** False for the redelivery topic, whose records no pattern filters. */
+    private boolean isRouted(TopicPartition partition) {
+        return !config.topicNames().isReserved(partition.topic(), config.subscriptionNames());
     }
 
     /** Goes back to the events that executors with narrower patterns have skipped. */
@@ -171,7 +176,7 @@ final class StartOffsets {
     }
 
     /**
-     * Commits offsets for new partitions of routed topics. Rethrows the error for any other topic.
+     * Commits offsets for new partitions and recreated topics. Rethrows the error if a topic's id is unknown.
      *
      * @throws io.tailrace.contract.StartRefused if an offset is lost, or records were deleted unread
      */

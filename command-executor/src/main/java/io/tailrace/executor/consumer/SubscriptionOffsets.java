@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Initializes a subscription's offsets for topics that are new, have gained partitions or were recreated. Thread-safe.
+ * Initializes an executor group's offsets for topics that are new, have gained partitions or were recreated. Thread-safe.
  *
  * <p>The operations topic stores each topic's id and partition count, which distinguishes a new partition from a lost
  * offset. Commits carry a hash of the topic id: Kafka accepts them by name, so a position in a deleted topic could
@@ -90,12 +90,17 @@ public record SubscriptionOffsets(
             String[] previous = stored.getOrDefault(name, topic.topicId() + " " + withOffsets)
                     .split(" ", -1);
             boolean recreated = !previous[0].equals(topic.topicId().toString());
-            for (int number = 0; number < topic.partitions().size(); number++) {
+            // Partitions that are added to Tailrace's own topics stay unused.
+            boolean isOwn = config.topicNames().isReserved(name, config.subscriptionNames());
+            int used =
+                    Math.min(topic.partitions().size(), isOwn ? config.topics().partitions() : Integer.MAX_VALUE);
+            for (int number = 0; number < used; number++) {
                 TopicPartition partition = new TopicPartition(name, number);
                 OffsetAndMetadata offset = committed.get(partition);
                 if (offset == null ? recreated : isFromDeletedTopic(offset, topicIdHash(topic.topicId()))) {
-                    first.put(partition, new OffsetAndMetadata(0));
-                } else if (offset == null && withOffsets > 0 && number >= Integer.parseInt(previous[1])) {
+                    // The hash keeps out a member that would still give commands the places of the deleted topic.
+                    first.put(partition, new OffsetAndMetadata(0, isOwn ? topicIdHash(topic.topicId()) : ""));
+                } else if (!isOwn && offset == null && withOffsets > 0 && number >= Integer.parseInt(previous[1])) {
                     first.put(partition, new OffsetAndMetadata(0, ADDED));
                 }
             }

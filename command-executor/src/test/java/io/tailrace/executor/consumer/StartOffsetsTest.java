@@ -10,6 +10,7 @@ import io.tailrace.executor.ExecutorTestConfigs;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -27,7 +28,13 @@ class StartOffsetsTest {
         String topic = stack.createTopic("routed", 2);
         TopicPartition old = new TopicPartition(topic, 0);
         TopicPartition added = new TopicPartition(topic, 1);
-        ConsumerSpec spec = ConsumerSpec.ofCommands(config, 0, "");
+        ConsumerSpec spec = new ConsumerSpec(
+                ExecutorConsumer.commandGroup(config),
+                () -> List.of(topic),
+                new DueCommandDecoder(config.topicNames(), config.ceSource(), 0),
+                Map.of(),
+                "",
+                null);
         Map<String, Object> consumerSettings = ClientSettings.consumer(config.kafka());
         consumerSettings.put("group.id", spec.group());
         Map<String, Object> transactional = ClientSettings.producer(config.kafka());

@@ -87,6 +87,7 @@ class MetricNamesTest {
         metrics.registerBusyWorkers(() -> 0);
         metrics.registerStuckHandlers(() -> 2);
         metrics.intakeRestarted();
+        metrics.registerHiddenTopics(() -> 0);
         metrics.registerHandlerSets(() -> 1);
         metrics.registerHasHandlers(true);
         metrics.registerPausedNames("paused", () -> 0);

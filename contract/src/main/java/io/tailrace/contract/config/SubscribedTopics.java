@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Derives from the routing rules which destination topics a subscription must consume, legacy topics included.
@@ -29,6 +30,9 @@ public final class SubscribedTopics {
     private final List<String> subscriptions;
     private final Set<RouteTopics> destinations = new LinkedHashSet<>();
     private final Pattern topicPattern;
+
+    /** Regular expressions for the destinations of those routes that no more specific rule overrides. */
+    private final Set<String> routedTo = new LinkedHashSet<>();
 
     /**
      * The destinations of one route, as regular expressions.
@@ -63,6 +67,14 @@ public final class SubscribedTopics {
                 && !topics.isReserved(topic, subscriptions);
     }
 
+    /**
+     * Whether the current routes lead events of the subscription to the topic. Narrower than {@link #contains}, which
+     * includes topics that only other events reach.
+     */
+    public boolean isRoutedTo(String topic) {
+        return contains(topic) && routedTo.stream().anyMatch(topic::matches);
+    }
+
     /** The topics whose names do not depend on the event. */
     public List<String> literalNames() {
         return destinations.stream()
@@ -89,6 +101,9 @@ public final class SubscribedTopics {
         boolean byDefault = routes.byDefault() == RoutesConfig.Default.CONTEXT;
         if (byDefault) {
             destinations.add(new RouteTopics(defaultTopicRegex(events), Optional.empty()));
+            if (routes.rules().stream().noneMatch(rule -> covers(rule.pattern(), events))) {
+                routedTo.add(defaultTopicRegex(events));
+            }
         }
         for (Rule rule : routes.rules()) {
             Optional<String> common = intersect(events, rule.pattern());
@@ -101,7 +116,18 @@ public final class SubscribedTopics {
             Optional<String> legacy = rule.legacyTopic().map(template -> toRegex(template, common.get()));
             topic.ifPresent(each -> destinations.add(new RouteTopics(each, legacy)));
             legacy.ifPresent(each -> destinations.add(new RouteTopics(each, topic)));
+            if (!isOverridden(rule, common.get(), routes)) {
+                Stream.of(topic, legacy).flatMap(Optional::stream).forEach(routedTo::add);
+            }
         }
+    }
+
+    /** Whether a more specific rule takes all these events. */
+    private static boolean isOverridden(Rule rule, String events, RoutesConfig routes) {
+        return routes.rules().stream()
+                .map(Rule::pattern)
+                .anyMatch(other ->
+                        !other.equals(rule.pattern()) && covers(rule.pattern(), other) && covers(other, events));
     }
 
     private String defaultTopicRegex(String eventPattern) {
@@ -144,7 +170,10 @@ public final class SubscribedTopics {
         String context = eventPattern.equals(RoutePattern.ALL)
                 ? ANY_NAME
                 : Pattern.quote(eventPattern.split("\\.", 2)[0]);
-        String name = exactName.map(each -> Pattern.quote(each.unversioned())).orElse(ANY_NAME);
+        String name = exactName
+                .map(each -> Pattern.quote(each.unversioned()))
+                // Up to the wildcard, the name is that of the pattern.
+                .orElseGet(() -> Pattern.quote(eventPattern.substring(0, eventPattern.length() - 1)) + ANY_NAME);
         String version = exactName
                 .filter(each -> each.suffixVersion().isPresent())
                 .map(each -> Integer.toString(each.suffixVersion().getAsInt()))

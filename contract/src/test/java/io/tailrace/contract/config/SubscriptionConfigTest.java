@@ -134,6 +134,18 @@ class SubscriptionConfigTest {
                 .isFalse();
     }
 
+    @Test
+    void topicsThatOnlyOtherEventsReachAreNotRoutedTo() {
+        List<RoutesConfig.Rule> rules = List.of(
+                new RoutesConfig.Rule("*", "everything"),
+                new RoutesConfig.Rule("sales.*", "{name}"),
+                new RoutesConfig.Rule("sales.refund", "refunds"));
+        SubscribedTopics topics = topics(new RoutesConfig(RoutesConfig.Default.CONTEXT, rules), "sales.*");
+
+        assertThat(List.of("sales.order", "refunds")).allMatch(topics::isRoutedTo);
+        assertThat(List.of("everything", "shop.events.sales", "hr.salaries")).noneMatch(topics::isRoutedTo);
+    }
+
     private static SubscribedTopics topics(RoutesConfig routes, String events) {
         return SubscribedTopics.of(List.of(events), routes, new Topics(new Namespace("shop")), List.of("billing"));
     }

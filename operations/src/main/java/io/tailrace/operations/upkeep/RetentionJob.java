@@ -3,6 +3,7 @@ package io.tailrace.operations.upkeep;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.OffsetCheckpoint;
+import io.tailrace.broker.TopicLosses;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
@@ -115,12 +116,36 @@ final class RetentionJob {
             Connection connection, ReadHorizon horizon, IndependentSteps steps, StoppableSleep sleeper) {
         RowPurger commands = RowPurger.ofCommands(tables, Optional.empty());
         steps.run(() -> purge(connection, commands, retention.done(), horizon, Set.of(), sleeper));
+        if (hasLostDeadLetters()) {
+            return;
+        }
         // A failure here must skip both tables: a dead letter that cannot be read may need any of their rows.
         Set<UUID> letters = deadLetterRowIds(config.subscriptionNames());
         letters.addAll(deadLetterRowIds(List.of(Topics.EVENTS)));
         steps.run(() -> purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, sleeper));
         RowPurger events = RowPurger.ofEvents(tables, config.subscriptionNames());
         steps.run(() -> purge(connection, events, retention.done(), horizon, letters, sleeper));
+    }
+
+    /** A recreated topic is empty, although the dead letters that reconcile will restore need their rows. */
+    private boolean hasLostDeadLetters() {
+        List<String> topics = config.channels().stream()
+                .filter(channel -> !channel.equals(Topics.COMMANDS))
+                .map(config.topicNames()::deadLetters)
+                .toList();
+        List<String> lost = new TopicLosses(config)
+                .open(config.channels()).stream()
+                        .map(TopicLosses.Loss::topic)
+                        .filter(topics::contains)
+                        .toList();
+        if (!lost.isEmpty()) {
+            LOG.warn(
+                    "Old events and inbox rows are not deleted until 'tailrace reconcile' has run, because their dead"
+                            + " letters were lost: source={} topics={}",
+                    source(),
+                    lost);
+        }
+        return !lost.isEmpty();
     }
 
     private void expire(String channel) {

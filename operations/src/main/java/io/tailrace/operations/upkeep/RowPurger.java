@@ -43,10 +43,19 @@ public final class RowPurger {
     private static final String INSERTED =
             "coalesce((SELECT max(d.inserted_at) FROM %s d WHERE d.id = t.id AND d.occurred_at = t.occurred_at), t.occurred_at)";
 
-    /** OFFSET 0 keeps this a lookup by primary key; a join could scan the whole inbox for each batch. */
+    /**
+     * OFFSET 0 keeps this a lookup by primary key; a join could scan the whole inbox for each batch. The recursion finds
+     * the names of all subscriptions with one index lookup each.
+     */
     private static final String NOT_PENDING = """
-            NOT EXISTS (SELECT FROM %s i WHERE i.subscription = ANY (string_to_array(?, ','))
-                AND i.event_id = t.id AND i.status = 'PENDING' OFFSET 0)""";
+            NOT EXISTS (SELECT FROM %1$s i WHERE i.subscription = ANY (ARRAY(
+                    WITH RECURSIVE s (name) AS (SELECT min(subscription) FROM %1$s
+                        UNION ALL SELECT (SELECT min(subscription) FROM %1$s WHERE subscription > s.name)
+                        FROM s WHERE s.name IS NOT NULL)
+                    SELECT name FROM s WHERE name IS NOT NULL))
+                AND i.event_id = t.id
+                AND (i.status = 'PENDING' OR i.status = 'DEAD' AND i.subscription <> ALL (string_to_array(?, ',')))
+                OFFSET 0)""";
 
     private static final String DELETE_INSERT_TIMES = """
             DELETE FROM %s t WHERE t.ctid > ?::tid AND t.ctid < ?::tid
@@ -94,7 +103,10 @@ public final class RowPurger {
 
     /**
      * Purges events by insert time. Rows of release 0.1.0 have only {@code occurred_at}. Keeps events that are pending
-     * in one of the subscriptions, because upkeep may have to dispatch them again.
+     * in any subscription, because they may have to be dispatched again.
+     *
+     * @param subscriptions those whose dead letters the caller excludes. Another process may have more subscriptions,
+     *     and the events that are dead in those are kept too.
      */
     public static RowPurger ofEvents(TableNames names, List<String> subscriptions) {
         return new RowPurger(

@@ -76,6 +76,29 @@ class RecoverableRowsTest {
     }
 
     @Test
+    void keepsUnfinishedEventsOfSubscriptionsThatOnlyAnotherProcessKnows(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        for (int n = 1; n <= 3; n++) {
+            tables.insertEvent(n, "8 days");
+        }
+        tables.insertInbox("billing", 1, "k", 7, "NULL", 0);
+        tables.insertDeadInbox("shipping", 2, "1 day");
+        tables.insertCompletedInbox(3, "1 day");
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
+        try (Connection upkeep = stack.connect();
+                TableFixture.SlotAdvancer ignored = tables.startAdvancer()) {
+            await().atMost(TIMEOUT).until(() -> {
+                ReadHorizon read = new EngineProgress(tables.config.slot())
+                        .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
+                        .orElseThrow();
+                return events.delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER) > 0;
+            });
+        }
+        assertThat(tables.query("SELECT string_agg(id::text, ',' ORDER BY id) FROM tailrace.outbox"))
+                .isEqualTo(id(1) + "," + id(2));
+    }
+
+    @Test
     void slotCreatedDuringWaitDoesNotCountAsConfirmation(Stack stack) throws Exception {
         TableFixture tables = TableFixture.on(stack);
         String slot = tables.config.slot();

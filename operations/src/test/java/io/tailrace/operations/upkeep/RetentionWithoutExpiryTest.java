@@ -2,8 +2,14 @@ package io.tailrace.operations.upkeep;
 
 import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.TopicCatalog;
+import io.tailrace.broker.TopicLosses;
+import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -19,6 +25,8 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code retention.dead: 0s}, which keeps dead letters forever. */
@@ -48,5 +56,34 @@ class RetentionWithoutExpiryTest {
         assertThat(new DeadLetterAdmin(config).list("billing", DeadLetterFilter.ALL))
                 .extracting(DeadLetter::rowId)
                 .containsExactly(id(3));
+    }
+
+    @Test
+    @Tag("ci")
+    void keepsDeadInboxRowWhoseLetterWasDeletedWithItsTopic(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        TailraceConfig config = tables.config
+                .subscribing(List.of(new SubscriptionConfig("billing", List.of("a.thing"))))
+                .with(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(1)));
+        tables.insertDeadInbox("billing", 3, "400 days");
+        new DeadLetterFixture(config).addAged("billing", id(3), "k", Duration.ofDays(400));
+        TopicSpec letters = new TopicCatalog(config.topicNames(), config.topics()).deadLetters("billing");
+        List<String> topic = List.of(letters.name());
+        try (Admin admin = stack.admin()) {
+            new TopicLosses(config).observe(admin, topic);
+            AdminCalls.await(admin.deleteTopics(topic).all());
+            await().atMost(Duration.ofMinutes(1)).until(() -> !stack.topics().contains(letters.name()));
+            new TopicProvisioner(admin, stack.bootstrapServers(), true).ensure(List.of(letters));
+            new TopicLosses(config).observe(admin, topic);
+        }
+        UpkeepMetrics metrics = new UpkeepMetrics(new SimpleMeterRegistry(), "shop", config.channels(), () -> true);
+
+        try (TableFixture.SlotAdvancer ignored = tables.startAdvancer();
+                Connection connection = stack.connect()) {
+            new RetentionJob(config, metrics, InstantSource.system())
+                    .runPass(connection, StoppableSleep.stoppedBy(new CountDownLatch(1)));
+        }
+
+        assertThat(tables.rows()).containsExactly(3);
     }
 }

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -60,7 +61,16 @@ public final class DeadLetterGuard implements AutoCloseable {
     /** Steps whose failure was logged. */
     private final Set<String> failing = new HashSet<>();
 
+    private final Supplier<List<String>> channels;
+
+    /** Guards the configured channels. */
     public DeadLetterGuard(TailraceConfig config) {
+        this(config, config::channels);
+    }
+
+    /** @param channels called for each pass, because subscriptions come and go */
+    public DeadLetterGuard(TailraceConfig config, Supplier<List<String>> channels) {
+        this.channels = channels;
         this.config = config;
     }
 
@@ -98,7 +108,7 @@ public final class DeadLetterGuard implements AutoCloseable {
     public void checkAllTopics() {
         Admin admin = KafkaClients.admin(config.kafka());
         try {
-            config.channels()
+            channels.get()
                     .forEach(channel ->
                             protect(admin, channel, config.topicNames().deadLetters(channel)));
         } finally {

@@ -17,6 +17,7 @@ import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;
 import io.tailrace.router.lane.LaneEventResult;
 import io.tailrace.router.lane.LaneRow;
+import io.tailrace.router.lane.WorkBudget;
 import io.tailrace.router.output.RouterRecords;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.state.DueClock;
@@ -222,10 +223,13 @@ final class CommandFlow {
      * subscription is no longer configured, the event waits until it is.
      */
     private Plan resumeEvent(DecodedRecord control) {
-        RedeliveryFlow flow = subscriptions.find(control.record().text(HeaderName.SUBSCRIPTION));
-        return flow == null || flow == lanes
+        String name = control.record().text(HeaderName.SUBSCRIPTION);
+        RedeliveryFlow flow = subscriptions.find(name);
+        Plan plan = flow == null || flow == lanes
                 ? Plan.NONE
                 : control.place().map(place -> flow.resume(control, place)).orElse(Plan.NONE);
+        // Without a budget the lane only sets its timer, which waits for the subscription's topics.
+        return subscriptions.canDispatch(name) ? plan : Plan.run(() -> plan.execute(task.output, WorkBudget.NONE));
     }
 
     /**

@@ -29,6 +29,11 @@ final class ReplyFlows {
     private static final long MIN_WAIT_MILLIS = 60_000;
     private static final long MAX_WAIT_MILLIS = 24 * 3_600_000L;
 
+    private static final long MIN_UNUSABLE_WAIT_MILLIS = 1_000;
+
+    /** A subscription that is not configured counts as removed once its topics have been unusable this long. */
+    private static final long REMOVED_AFTER_MILLIS = 3_600_000;
+
     /** Each row is read before it is deleted, and a transaction must stay short. */
     private static final int ROWS_PER_REQUEST = 500;
 
@@ -42,12 +47,15 @@ final class ReplyFlows {
     private final Set<String> learned = new HashSet<>();
 
     private final HistorySection learnedSection;
-    private final Predicate<String> readsRetryTopic;
+    private final Predicate<String> canDispatch;
+
+    /** Since when the topics of a known subscription have been found unusable. */
+    private final Map<String, Long> unusableSince = new HashMap<>();
 
     ReplyFlows(TaskView task, RouterContext context) {
         this.task = task;
         this.configured = context.subscriptions();
-        this.readsRetryTopic = context.readsRetryTopic();
+        this.canDispatch = context.canDispatch();
         this.learnedSection = new HistorySection(task.history, HistorySection.Section.LEARNED_SUBSCRIPTIONS);
         learnedSection.forEachValue(in -> learned.add(in.readString()));
         this.section = new HistorySection(task.history, HistorySection.Section.ABSENT_SUBSCRIPTIONS);
@@ -80,14 +88,34 @@ final class ReplyFlows {
 
     @Nullable
     ReplyFlow find(String name) {
-        // Dispatching to a subscription whose topics were deleted would stop the task.
-        return learned.contains(name) && readsRetryTopic.test(name)
-                ? flows.computeIfAbsent(name, any -> new ReplyFlow(name, task))
-                : flows.get(name);
+        return learned.contains(name) ? flows.computeIfAbsent(name, any -> new ReplyFlow(name, task)) : flows.get(name);
+    }
+
+    /** Dispatching to a topic that cannot be written would stop the task. */
+    boolean canDispatch(String name) {
+        return canDispatch.test(name);
+    }
+
+    /** Dispatches a due lane, or postpones it if its subscription is unknown or its topics are unusable. */
+    void onTimer(DueEntry.LaneTimer timer, long now, WorkBudget budget) {
+        String name = timer.lane().channel();
+        ReplyFlow flow = find(name);
+        if (flow != null && canDispatch(name)) {
+            unusableSince.remove(name);
+            task.lanes.onTimer(timer.lane(), timer.at(), now, flow, budget);
+            return;
+        }
+        long unusableMillis = now - unusableSince.computeIfAbsent(name, any -> now);
+        if (flow != null && (configured.contains(name) || unusableMillis < REMOVED_AFTER_MILLIS)) {
+            long wait = Math.max(MIN_UNUSABLE_WAIT_MILLIS, Math.min(MIN_WAIT_MILLIS, unusableMillis));
+            task.lanes.postpone(timer.lane(), timer.at(), now + wait);
+        } else {
+            postponeAbsent(timer, now);
+        }
     }
 
     /** Postpones a lane of a subscription that is not served, by as long as it has been absent. */
-    void postpone(DueEntry.LaneTimer timer, long now) {
+    private void postponeAbsent(DueEntry.LaneTimer timer, long now) {
         String name = timer.lane().channel();
         Long since = absentSince.putIfAbsent(name, now);
         if (since == null) {

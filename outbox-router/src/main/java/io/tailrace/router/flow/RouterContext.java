@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  *
  * @param subscriptions the names of the configured subscriptions
  * @param clock the tasks' only source of time
- * @param readsRetryTopic whether this router has found a subscription's retry topic since it started
+ * @param canDispatch whether a channel's topics can be used now
  */
 public record RouterContext(
         Topics topics,
@@ -21,7 +21,7 @@ public record RouterContext(
         RowPolicies rules,
         RouterMetrics metrics,
         InstantSource clock,
-        Predicate<String> readsRetryTopic) {
+        Predicate<String> canDispatch) {
 
     public RouterContext {
         subscriptions = List.copyOf(subscriptions);

@@ -192,12 +192,10 @@ public final class TaskRouter {
     }
 
     private void onLaneTimer(DueEntry.LaneTimer wake, long now, WorkBudget budget) {
-        String channel = wake.lane().channel();
-        LaneFlow flow = channel.equals(Topics.EVENTS) ? events.attempts : subscriptions.find(channel);
-        if (flow == null) {
-            subscriptions.postpone(wake, now);
+        if (wake.lane().channel().equals(Topics.EVENTS)) {
+            task.lanes.onTimer(wake.lane(), wake.at(), now, events.attempts, budget);
         } else {
-            task.lanes.onTimer(wake.lane(), wake.at(), now, flow, budget);
+            subscriptions.onTimer(wake, now, budget);
         }
     }
 

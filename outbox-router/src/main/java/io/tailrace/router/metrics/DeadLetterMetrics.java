@@ -20,7 +20,7 @@ public final class DeadLetterMetrics {
 
     private static final Reason[] REASONS = Reason.values();
 
-    private final DeadLetterHashTable table = new DeadLetterHashTable();
+    private DeadLetterHashTable table = new DeadLetterHashTable();
     private final Map<Reason, AtomicInteger> counts = new EnumMap<>(Reason.class);
     /** In seconds since the epoch. */
     private volatile long oldest = DeadLetterHashTable.NO_SECOND;
@@ -79,6 +79,15 @@ public final class DeadLetterMetrics {
         }
         hash = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;
         return hash ^ (hash >>> 33);
+    }
+
+    /** Forgets all dead letters, because their topic was deleted. */
+    public void clear() {
+        known = false;
+        table = new DeadLetterHashTable();
+        counts.values().forEach(count -> count.set(0));
+        oldest = DeadLetterHashTable.NO_SECOND;
+        isOldestRemoved = false;
     }
 
     /** Call when the topic has been read to its end. */

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import io.tailrace.broker.TopicLosses;
 import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
@@ -41,6 +42,10 @@ public final class RouterMetrics {
     private final AtomicInteger destinationsDown = new AtomicInteger();
     private final AtomicInteger intakeStopped = new AtomicInteger();
     private final MultiGauge topicDown;
+    private final MultiGauge topicLost;
+    private final MultiGauge subscriptionWaiting;
+    private final InstantSource clock;
+    private final Map<String, DeadLetterMetrics> deadLetters = new ConcurrentHashMap<>();
     /** Cached, because a registry lookup is significant next to the microseconds that a row takes. */
     private final Map<String, List<Counter>> counters = new ConcurrentHashMap<>();
 
@@ -79,6 +84,21 @@ public final class RouterMetrics {
         this.topicDown = MultiGauge.builder(PREFIX + "topic.down")
                 .description("1 for each topic that cannot be written: a destination, or one of Tailrace's own")
                 .register(registry);
+        this.topicLost = MultiGauge.builder(PREFIX + "topic.lost")
+                .description("1 for each deleted internal topic whose rows have not been reconciled")
+                .register(registry);
+        this.subscriptionWaiting = MultiGauge.builder(PREFIX + "subscription.waiting")
+                .description("1 for each subscription whose retries and dead letters wait for its topics")
+                .register(registry);
+        this.clock = clock;
+    }
+
+    /** Returns the gauges of a channel's dead letters. The first call registers them, and the channel's counters. */
+    public DeadLetterMetrics deadLetters(String channel) {
+        return deadLetters.computeIfAbsent(channel, any -> {
+            registerChannel(channel);
+            return new DeadLetterMetrics(registry, clock, channel);
+        });
     }
 
     /** Registers a channel's failure counters at zero. Prometheus sees no increase in a counter that starts at 1. */
@@ -147,6 +167,20 @@ public final class RouterMetrics {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         states.forEach((topic, state) -> rows.add(MultiGauge.Row.of(Tags.of("topic", topic, "state", state), 1)));
         topicDown.register(rows, true);
+    }
+
+    /** Replaces the series of deleted topics. */
+    public void topicsLost(List<TopicLosses.Loss> losses) {
+        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        losses.forEach(loss -> rows.add(MultiGauge.Row.of(Tags.of("topic", loss.topic(), "source", loss.source()), 1)));
+        topicLost.register(rows);
+    }
+
+    /** Replaces the series of waiting subscriptions. */
+    public void subscriptionsWaiting(Set<String> names) {
+        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        names.forEach(name -> rows.add(MultiGauge.Row.of(Tags.of("x", name), 1)));
+        subscriptionWaiting.register(rows);
     }
 
     public void intakeStopped(boolean isStopped) {

@@ -57,14 +57,15 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     /**
      * The topics to monitor from the start, and how to create missing destinations.
      *
-     * @param internalTopics topics that all routing depends on; never recreated, because an operator must learn that their data is
-     *     lost
+     * @param internalTopics topics that all routing depends on; {@link ChannelTopicMonitor} recreates some of them
+     * @param wrongSettings returns why an internal topic must not be used although it is writable
      * @param specFactory returns the spec of a destination
      * @param autoCreate whether to create missing destinations
      * @param bootstrapServers used in the commands that error messages suggest
      */
     public record MonitoredTopics(
             Collection<TopicSpec> internalTopics,
+            Function<String, Optional<String>> wrongSettings,
             Function<String, TopicSpec> specFactory,
             boolean autoCreate,
             String bootstrapServers) {}
@@ -82,6 +83,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
 
     private final TopicWritabilityCheck check;
     private final Map<String, TopicSpec> internalTopics;
+    private final Function<String, Optional<String>> wrongSettings;
     private final String bootstrapServers;
     private final Function<String, TopicSpec> specFactory;
     private final boolean autoCreate;
@@ -113,7 +115,8 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
             RouterGroupMembership membership,
             IntakeGate gate,
             RouterMetrics metrics) {
-        this.check = new TopicWritabilityCheck(admin, monitored.bootstrapServers());
+        this.check = new TopicWritabilityCheck(admin, monitored.bootstrapServers(), any -> false);
+        this.wrongSettings = monitored.wrongSettings();
         this.internalTopics = monitored.internalTopics().stream()
                 .collect(Collectors.toUnmodifiableMap(TopicSpec::name, spec -> spec));
         this.bootstrapServers = monitored.bootstrapServers();
@@ -241,6 +244,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         observed.forEach((topic, found) -> {
             DestinationStatus state = rejections
                     .rejectionOf(topic)
+                    .or(() -> wrongSettings.apply(topic))
                     .map(reason -> DestinationStatus.down(State.FORBIDDEN, reason))
                     .orElse(found);
             TopicSpec spec = internalTopics.get(topic);

@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.errors.StreamsException;
@@ -19,13 +20,14 @@ import org.apache.kafka.streams.errors.TaskMigratedException;
  * A stream thread's Kafka consumer, which returns no records while the router is paused for an outage.
  *
  * <p>A paused Kafka Streams keeps polling and would buffer 1,000 records per partition, whatever their size. This
- * consumer then only maintains its group membership. Not thread-safe.
+ * consumer then only maintains its group membership. It also pauses the partitions that {@link SubscriptionIntake}
+ * holds. Not thread-safe.
  */
 final class GatedConsumer extends KafkaClients.ByteConsumer {
 
     private final BooleanSupplier isGatePaused;
     private final Runnable beforeJoining;
-    private final RouterOffsetInitializer offsetInitializer;
+    private final SubscriptionIntake subscriptions;
     private final CommitPacer commits;
     /** The partitions that Kafka Streams has paused, independently of the gate. */
     private final Set<TopicPartition> pausedByStreams = new HashSet<>();
@@ -45,7 +47,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         super(settings);
         this.isGatePaused = isGatePaused;
         this.beforeJoining = beforeJoining;
-        this.offsetInitializer = offsetInitializer;
+        this.subscriptions = new SubscriptionIntake(this, offsetInitializer);
         this.commits = commits;
     }
 
@@ -55,18 +57,27 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         super.subscribe(topics, new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-                offsetInitializer.ensureOffsets(partitions, GatedConsumer.this::commitSync);
+                subscriptions.onAssigned(partitions);
+                GatedConsumer.super.pause(subscriptions.held());
                 listener.onPartitionsAssigned(partitions);
             }
 
             @Override
             public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-                revokeOrLoseAll(listener, partitions);
+                try {
+                    revokeOrLoseAll(listener, partitions);
+                } finally {
+                    forget(partitions);
+                }
             }
 
             @Override
             public void onPartitionsLost(Collection<TopicPartition> partitions) {
-                listener.onPartitionsLost(partitions);
+                try {
+                    listener.onPartitionsLost(partitions);
+                } finally {
+                    forget(partitions);
+                }
             }
         });
     }
@@ -85,19 +96,35 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         }
     }
 
+    private void forget(Collection<TopicPartition> unassigned) {
+        subscriptions.onRemoved(unassigned);
+        pausedByStreams.removeAll(unassigned);
+    }
+
     @Override
     public ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
         boolean gatePaused = isGatePaused.getAsBoolean();
+        boolean hasHeldChanged = subscriptions.update();
         if (gatePaused) {
             // Pause on every poll, because a rebalance may have assigned new partitions.
             super.pause(assignment());
-        } else if (wasGatePaused) {
+        } else if (wasGatePaused || hasHeldChanged) {
+            super.pause(subscriptions.held());
             Set<TopicPartition> toResume = new HashSet<>(assignment());
             toResume.removeAll(pausedByStreams);
+            toResume.removeAll(subscriptions.held());
             super.resume(toResume);
         }
         wasGatePaused = gatePaused;
-        return commits.poll(timeout, super::poll);
+        try {
+            return commits.poll(timeout, super::poll);
+        } catch (InvalidOffsetException e) {
+            if (!subscriptions.onInvalidOffset(e)) {
+                throw e;
+            }
+            super.pause(subscriptions.held());
+            return ConsumerRecords.empty();
+        }
     }
 
     /** Kafka Streams commits through this method when it uses no transactions. */
@@ -117,7 +144,13 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
     public void resume(Collection<TopicPartition> partitions) {
         pausedByStreams.removeAll(partitions);
         if (!wasGatePaused) {
-            super.resume(partitions);
+            Set<TopicPartition> held = subscriptions.held();
+            super.resume(
+                    held.isEmpty()
+                            ? partitions
+                            : partitions.stream()
+                                    .filter(each -> !held.contains(each))
+                                    .toList());
         }
     }
 }

@@ -65,6 +65,16 @@ record RouterClientSupplier(
             public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
                 return super.send(destinations.assign(record), callback);
             }
+
+            @Override
+            public void sendOffsetsToTransaction(
+                    Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group) {
+                CachedTopicIds.evictOutdated(
+                        this,
+                        offsets.keySet(),
+                        offsetInitializer.channelStates().snapshot().topicIds());
+                super.sendOffsetsToTransaction(offsets, group);
+            }
         };
     }
 

@@ -4,16 +4,14 @@ import io.tailrace.broker.FailureKinds;
 import io.tailrace.broker.GroupOffsetInitializer;
 import io.tailrace.broker.OffsetJournal;
 import io.tailrace.broker.PartitionCountCheck;
+import io.tailrace.broker.TopicLosses;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import java.time.Clock;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -37,23 +35,26 @@ public final class RouterOffsetInitializer {
     private final Topics topics;
     private final OffsetJournal journal;
     private final String group;
-    private final Pattern subscriptionTopicPattern;
-    /** Subscription topics whose initial offsets are committed. */
-    private final Set<String> initialized = ConcurrentHashMap.newKeySet();
+    private final ChannelStates channelStates;
+    private volatile boolean hasStarted;
 
     /** @param admin closed by the caller */
     public RouterOffsetInitializer(Admin admin, TailraceConfig config) {
         this.admin = admin;
         this.config = config;
         this.topics = config.topicNames();
-        this.subscriptionTopicPattern = RouterTopology.subscriptionRetryPattern(topics);
+        this.channelStates = new ChannelStates(config);
         this.journal = new OffsetJournal(config);
         this.group = config.namespace().routerApplicationId();
     }
 
-    /** Whether this router has verified its offsets for the subscription's retry topic. */
-    public boolean readsRetryTopic(String subscription) {
-        return initialized.contains(topics.retry(subscription));
+    /** Tells which subscriptions may be read, and receives their refused offsets. */
+    public ChannelStates channelStates() {
+        return channelStates;
+    }
+
+    Topics topics() {
+        return topics;
     }
 
     OffsetJournal journal() {
@@ -63,47 +64,42 @@ public final class RouterOffsetInitializer {
     /**
      * Ensures valid offsets before this router joins the group.
      *
-     * @throws io.tailrace.contract.StartRefused listing each offset that is missing or out of range
+     * @throws StartRefused listing each offset that is missing or out of range, except those of subscriptions
      * @throws org.apache.kafka.common.KafkaException if the cluster is unreachable
      */
     public void ensureOffsets() {
         journal.ensure(admin);
         GroupOffsetInitializer initializer = new GroupOffsetInitializer(admin, config, group);
-        initializer.ensureOffsets(List.of(RouterTopology.inputTopics(topics, List.of())));
+        initializer.ensureOffsets(RouterTopology.inputTopics(topics));
         // Store the count only now: the call above refuses a raised count, because the new partitions have no offsets.
         new PartitionCountCheck(admin, config).storeCount();
-        List<String> subscriptionTopics =
-                config.subscriptionNames().stream().map(topics::retry).toList();
-        if (initialized.containsAll(subscriptionTopics)) {
+        if (hasStarted) {
             return;
         }
         try {
-            initializer.ensureOffsets(subscriptionTopics);
-            initialized.addAll(subscriptionTopics);
+            initializer.ensureOffsets(
+                    config.subscriptionNames().stream().map(topics::retry).toList());
+        } catch (StartRefused e) {
+            LOG.debug("The offsets of subscriptions are verified again on assignment, each on its own", e);
         } catch (RuntimeException e) {
             if (FailureKinds.causes(e).noneMatch(UnknownMemberIdException.class::isInstance)) {
                 throw e;
             }
             LOG.info("Other routers are running; the offsets of new subscription topics are initialized on assignment");
         }
+        hasStarted = true;
     }
 
     /**
-     * Ensures valid offsets for the subscription topics that a member was just assigned.
+     * Ensures valid offsets for the retry topic of a subscription, while the group has members.
      *
-     * @param committer commits as that member
+     * @param committer commits as a member
+     * @throws StartRefused if offsets are missing or out of range, although the topic was not recreated
      */
-    void ensureOffsets(
-            Collection<TopicPartition> assigned, Consumer<Map<TopicPartition, OffsetAndMetadata>> committer) {
-        List<String> newTopics = assigned.stream()
-                .map(TopicPartition::topic)
-                .distinct()
-                .filter(topic -> subscriptionTopicPattern.matcher(topic).matches() && !initialized.contains(topic))
-                .toList();
-        if (!newTopics.isEmpty()) {
-            new GroupOffsetInitializer(admin, config, group, committer, false, Clock.systemUTC())
-                    .ensureOffsets(newTopics);
-            initialized.addAll(newTopics);
-        }
+    void ensureOffsets(String subscription, Consumer<Map<TopicPartition, OffsetAndMetadata>> committer) {
+        List<String> retryTopic = List.of(topics.retry(subscription));
+        // The consumer may notice a recreated topic before the monitor does.
+        new TopicLosses(config).observe(admin, retryTopic);
+        new GroupOffsetInitializer(admin, config, group, committer, false, Clock.systemUTC()).ensureOffsets(retryTopic);
     }
 }

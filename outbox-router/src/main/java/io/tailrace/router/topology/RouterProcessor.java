@@ -9,6 +9,8 @@ import io.tailrace.router.lane.ByteStore;
 import io.tailrace.router.metrics.TaskLaneMetrics;
 import io.tailrace.router.output.OutgoingRecord;
 import java.time.Duration;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.Cancellable;
 import org.apache.kafka.streams.processor.PunctuationType;
@@ -35,6 +37,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     private static final Cancellable NO_TIMER = () -> {};
 
     private final RouterContext dependencies;
+    private final Set<String> permanentInputs;
     private @Nullable TaskRouter router;
     private @Nullable TaskLaneMetrics laneMetrics;
     private Cancellable timer = NO_TIMER;
@@ -42,6 +45,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
 
     RouterProcessor(RouterContext dependencies) {
         this.dependencies = dependencies;
+        this.permanentInputs = Set.copyOf(RouterTopology.inputTopics(dependencies.topics()));
     }
 
     @Override
@@ -83,6 +87,9 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         if (taskRouter == null || metadata == null) {
             throw new IllegalStateException(
                     "bug in the router: its processor is not initialized, or a record came from no source topic");
+        }
+        if (!permanentInputs.contains(metadata.topic())) {
+            UncommittedReplies.onRecord(context(), new TopicPartition(metadata.topic(), metadata.partition()));
         }
         taskRouter.process(dependencies
                 .rules()

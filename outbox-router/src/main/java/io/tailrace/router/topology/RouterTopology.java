@@ -10,6 +10,7 @@ import io.tailrace.router.output.OutgoingRecord;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -68,6 +69,7 @@ public final class RouterTopology {
         // Changelog records inherit this timestamp, and a cluster may reject old timestamps.
         TimestampExtractor currentTime =
                 (record, partitionTime) -> dependencies.clock().millis();
+        Topics topics = dependencies.topics();
         return new Topology()
                 .addSource(
                         (AutoOffsetReset) null,
@@ -75,14 +77,16 @@ public final class RouterTopology {
                         currentTime,
                         new ByteArrayDeserializer(),
                         new ByteArrayDeserializer(),
-                        inputTopics(dependencies.topics(), List.of()))
+                        topics.rawEvents(),
+                        topics.rawCommands(),
+                        topics.retry(Topics.EVENTS))
                 .addSource(
                         (AutoOffsetReset) null,
                         SUBSCRIPTIONS,
                         currentTime,
                         new ByteArrayDeserializer(),
                         new ByteArrayDeserializer(),
-                        subscriptionRetryPattern(dependencies.topics()))
+                        replyPattern(topics))
                 .addProcessor(ROUTER, () -> new RouterProcessor(dependencies), SOURCE, SUBSCRIPTIONS)
                 .addStateStore(store(stores.apply(LANE_STORE)), ROUTER)
                 .addStateStore(store(stores.apply(WAITING_STORE)), ROUTER)
@@ -96,45 +100,54 @@ public final class RouterTopology {
                         ROUTER);
     }
 
-    /** Returns the router's input topics, which are co-partitioned. */
-    public static String[] inputTopics(Topics topics, List<String> subscriptions) {
-        return Stream.concat(
-                        Stream.of(
-                                topics.rawEvents(),
-                                topics.rawCommands(),
-                                topics.retry(Topics.EVENTS),
-                                topics.retry(Topics.COMMANDS)),
-                        subscriptions.stream().map(topics::retry))
-                .toArray(String[]::new);
+    /** Returns the router's input topics, except those of subscriptions. All inputs are co-partitioned. */
+    public static List<String> inputTopics(Topics topics) {
+        return List.of(
+                topics.rawEvents(), topics.rawCommands(), topics.retry(Topics.EVENTS), topics.retry(Topics.COMMANDS));
     }
 
     /**
-     * Matches the retry topic of any subscription. All routers must subscribe to the same topics, even if their
+     * Matches the retry topics of commands and of any subscription. All routers must subscribe to the same topics, even if their
      * configurations differ. Otherwise a member could be assigned a partition that it did not subscribe to, which
      * stalls the group.
+     *
+     * <p>Commands are included so that the pattern always has a match. Kafka Streams leaves a source without one out of
+     * its tasks, which would then fail when the first subscription appears.
      */
-    static Pattern subscriptionRetryPattern(Topics topics) {
+    static Pattern replyPattern(Topics topics) {
         String eventsRetry = topics.retry(Topics.EVENTS);
         String namespace = eventsRetry.substring(0, eventsRetry.length() - (Topics.EVENTS + ".retry").length());
-        return Pattern.compile(Pattern.quote(namespace)
-                + "(?!(?:raw|events|commands|audit)\\.)(?<subscription>[a-z][a-z0-9_-]{0,59})\\.retry");
+        return Pattern.compile(Pattern.quote(namespace) + "(?!(?:raw|events|audit)\\.)[a-z][a-z0-9_-]{0,59}\\.retry");
+    }
+
+    /** Returns the subscription whose retry topic has this name, if any could. */
+    static Optional<String> subscriptionOf(String topic, Topics topics) {
+        String[] parts = topic.split("\\.", -1);
+        return parts.length == 3 && Topics.isSubscriptionName(parts[1]) && topic.equals(topics.retry(parts[1]))
+                ? Optional.of(parts[1])
+                : Optional.empty();
     }
 
     /** Returns the topics with unlimited retention and the consumer groups that read them. */
     public static Map<String, TopicTrimmer.ReaderGroups> topicsToTrim(TailraceConfig config) {
+        return topicsToTrim(config, config.subscriptionNames());
+    }
+
+    /** @param subscriptions used instead of the configured ones */
+    public static Map<String, TopicTrimmer.ReaderGroups> topicsToTrim(
+            TailraceConfig config, List<String> subscriptions) {
         Topics topics = config.topicNames();
         Namespace namespace = config.namespace();
         TopicTrimmer.ReaderGroups router =
                 new TopicTrimmer.ReaderGroups(Set.of(namespace.routerApplicationId()), Set.of());
         Map<String, TopicTrimmer.ReaderGroups> readers = new HashMap<>();
         readers.put(topics.retry(Topics.EVENTS), router);
-        Stream.concat(Stream.of(Topics.COMMANDS), config.subscriptionNames().stream())
-                .forEach(channel -> {
-                    readers.put(topics.retry(channel), router);
-                    readers.put(
-                            topics.redelivery(channel),
-                            readersPerSource(config, source -> namespace.executorGroup(channel, source)));
-                });
+        Stream.concat(Stream.of(Topics.COMMANDS), subscriptions.stream()).forEach(channel -> {
+            readers.put(topics.retry(channel), router);
+            readers.put(
+                    topics.redelivery(channel),
+                    readersPerSource(config, source -> namespace.executorGroup(channel, source)));
+        });
         if (config.redact().scrubs()) {
             TopicTrimmer.ReaderGroups scrubbers = readersPerSource(config, namespace::scrubGroup);
             topics.doneNotes().forEach(topic -> readers.merge(topic, scrubbers, TopicTrimmer.ReaderGroups::merge));

@@ -38,7 +38,7 @@ final class StreamsSettings {
     private static final long PROBING_INTERVAL_MILLIS = 60_000;
 
     /** The maximum time until the group leader discovers a new subscription's topic. */
-    private static final int METADATA_MAX_AGE_MILLIS = 60_000;
+    private static final int METADATA_MAX_AGE_MILLIS = 5_000;
 
     /**
      * Added to the commit interval, so that a transaction outlasts a broker's death. One that a crash left open does not

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -49,7 +50,7 @@ public final class TopicTrimmer implements AutoCloseable {
     private static final long NO_OFFSET = -1;
 
     private final Admin admin;
-    private final Map<String, ReaderGroups> topics;
+    private final Supplier<Map<String, ReaderGroups>> topics;
     private final Function<String, Set<String>> registeredGroups;
     private final Duration minAge;
     private final InstantSource clock;
@@ -101,9 +102,19 @@ public final class TopicTrimmer implements AutoCloseable {
             Function<String, Set<String>> registeredGroups,
             Duration minAge,
             InstantSource clock) {
+        this(admin, () -> topics, registeredGroups, minAge, clock);
+    }
+
+    /** @param topics called for each pass, because subscriptions come and go */
+    public TopicTrimmer(
+            Admin admin,
+            Supplier<Map<String, ReaderGroups>> topics,
+            Function<String, Set<String>> registeredGroups,
+            Duration minAge,
+            InstantSource clock) {
         this.admin = admin;
         this.registeredGroups = registeredGroups;
-        this.topics = Map.copyOf(topics);
+        this.topics = topics;
         this.minAge = minAge;
         this.clock = clock;
     }
@@ -116,7 +127,7 @@ public final class TopicTrimmer implements AutoCloseable {
 
     /** Trims once. A topic that fails does not stop the others. */
     public void trim() {
-        topics.forEach((topic, readers) -> {
+        topics.get().forEach((topic, readers) -> {
             try {
                 trim(topic, readers);
                 loggedFailures.remove(topic);

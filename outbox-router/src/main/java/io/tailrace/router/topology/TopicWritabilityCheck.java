@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
@@ -33,8 +34,14 @@ final class TopicWritabilityCheck {
     private final Admin admin;
     private final String bootstrapServers;
 
-    /** @param bootstrapServers used in the commands that error messages suggest */
-    TopicWritabilityCheck(Admin admin, String bootstrapServers) {
+    private final Predicate<String> isInput;
+
+    /**
+     * @param bootstrapServers used in the commands that error messages suggest
+     * @param isInput selects the topics that the router only reads; they count as writable if it may read them
+     */
+    TopicWritabilityCheck(Admin admin, String bootstrapServers, Predicate<String> isInput) {
+        this.isInput = isInput;
         this.admin = admin;
         this.bootstrapServers = bootstrapServers;
     }
@@ -81,8 +88,9 @@ final class TopicWritabilityCheck {
             return forbidden(topic, "see", "Describe");
         }
         Set<AclOperation> allowed = found.authorizedOperations();
-        if (allowed != null && !allowed.contains(AclOperation.WRITE)) {
-            return forbidden(topic, "write", "Write");
+        boolean isRead = isInput.test(topic);
+        if (allowed != null && !allowed.contains(isRead ? AclOperation.READ : AclOperation.WRITE)) {
+            return isRead ? forbidden(topic, "read", "Read") : forbidden(topic, "write", "Write");
         }
         try {
             return evaluate(found, AdminCalls.await(config));

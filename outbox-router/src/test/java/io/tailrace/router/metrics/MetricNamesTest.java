@@ -3,6 +3,7 @@ package io.tailrace.router.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.TopicLosses;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.record.Bytes;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +38,8 @@ class MetricNamesTest {
         var pending = new BacklogMetrics(registry, clock, Map.of("shop/shop", "shop"));
         assertThat(new Object[] {router, deadLetters, pending}).doesNotContainNull();
         router.topicsDown(Map.of("shop.events.dlq", "missing"));
+        router.topicsLost(List.of(new TopicLosses.Loss("shop.commands", "shop", 1)));
+        router.subscriptionsWaiting(Set.of("billing"));
         router.recordDispatch("commands");
         router.intakeStopped(true);
         router.registerHangingTransaction(() -> true);

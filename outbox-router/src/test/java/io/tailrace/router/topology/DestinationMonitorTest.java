@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Test;
 
@@ -93,7 +94,8 @@ class DestinationMonitorTest {
         TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
         return new DestinationMonitor(
                 admin,
-                new DestinationMonitor.MonitoredTopics(List.of(), catalog::destination, true, stack.bootstrapServers()),
+                new DestinationMonitor.MonitoredTopics(
+                        List.of(), any -> Optional.empty(), catalog::destination, true, stack.bootstrapServers()),
                 new TopicProvisioner(creationAdmin, stack.bootstrapServers(), true),
                 new DestinationRegistry(config),
                 new RouterGroupMembership(admin, config),

@@ -43,6 +43,12 @@ class StreamsSettingsTest {
         }
     }
 
+    @Test
+    void kafkaHasThePrivateFieldsThatTheRouterUses() {
+        assertThat(CachedTopicIds.isSupported()).isTrue();
+        assertThat(UncommittedReplies.isSupported()).isTrue();
+    }
+
     /** A cluster may reject old timestamps, and a row can be of any age when it is stored. */
     @Test
     void changelogRecordsUseCurrentTime() {

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the dead letter and backlog metrics on a real broker. */
 @RealParts
+@SuppressWarnings("FutureReturnValueIgnored") // A failed send shows as a missing record.
 class TopicMetricsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -78,7 +79,8 @@ class TopicMetricsTest {
         writeDeadLetter("c", "too-large");
         DeadLetterMetrics gauges = new DeadLetterMetrics(registry, Clock.systemUTC(), Topics.EVENTS);
         String topic = config.topicNames().deadLetters(Topics.EVENTS);
-        DeadLetterMonitor monitor = new DeadLetterMonitor(config.kafka(), Map.of(topic, gauges));
+        DeadLetterMonitor monitor = new DeadLetterMonitor(
+                config.kafka(), () -> Map.of(topic, new DeadLetterMonitor.FollowedTopic("id", gauges)));
         try (monitor) {
             await().atMost(TIMEOUT).until(() -> deadLetterCount("no-route") == 2 && deadLetterCount("too-large") == 1);
             writeDeadLetter("a", null);

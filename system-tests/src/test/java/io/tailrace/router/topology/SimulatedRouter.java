@@ -69,7 +69,7 @@ public final class SimulatedRouter implements AutoCloseable {
 
     private static final Topics TOPICS = new Topics(new Namespace("shop"));
 
-    private static final Pattern SUBSCRIPTION_RETRY_TOPICS = RouterTopology.subscriptionRetryPattern(TOPICS);
+    private static final Pattern REPLY_TOPICS = RouterTopology.replyPattern(TOPICS);
 
     /** Shared, because registering metrics is slow and no scenario reads them. */
     private static final RouterMetrics METRICS = new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system());
@@ -320,9 +320,8 @@ public final class SimulatedRouter implements AutoCloseable {
             Field offsets = TopologyTestDriver.class.getDeclaredField("offsetsByTopicOrPatternPartition");
             offsets.setAccessible(true);
             var byPartition = (Map<TopicPartition, AtomicLong>) offsets.get(running);
-            // The topics of subscriptions are read by a pattern, and share its offsets.
-            String source =
-                    SUBSCRIPTION_RETRY_TOPICS.matcher(topic).matches() ? SUBSCRIPTION_RETRY_TOPICS.pattern() : topic;
+            // The retry topics of commands and subscriptions are read by a pattern, and share its offsets.
+            String source = REPLY_TOPICS.matcher(topic).matches() ? REPLY_TOPICS.pattern() : topic;
             return Objects.requireNonNull(byPartition.get(new TopicPartition(source, 0)), topic);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(

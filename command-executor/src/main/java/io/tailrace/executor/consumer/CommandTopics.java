@@ -1,0 +1,70 @@
+package io.tailrace.executor.consumer;
+
+import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.TopicLosses;
+import io.tailrace.contract.config.TailraceConfig;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+/**
+ * Prepares the topics of due commands for the consumer, and tells it when one was recreated. It then reads the new topic
+ * from its first record. One thread only.
+ */
+public final class CommandTopics {
+
+    private final TailraceConfig config;
+    private final List<String> topics;
+    private final DueCommandDecoder decoder;
+    private final Map<String, String> topicIdHashes = new ConcurrentHashMap<>();
+
+    public CommandTopics(TailraceConfig config) {
+        this.config = config;
+        this.topics = ExecutorConsumer.commandTopics(config);
+        this.decoder = new DueCommandDecoder(config.topicNames(), config.ceSource(), 0);
+    }
+
+    /**
+     * Ensures valid offsets, and returns the consumer's settings.
+     *
+     * @throws io.tailrace.contract.StartRefused if an offset is lost, or records were deleted unread
+     */
+    public ConsumerSpec prepare(Admin admin, String clientIdSuffix) {
+        refresh(admin);
+        if (!topicIdHashes.keySet().containsAll(topics)) {
+            throw new UnknownTopicOrPartitionException("one of the topics " + topics + " is missing");
+        }
+        String group = ExecutorConsumer.commandGroup(config);
+        new SubscriptionOffsets(
+                        config,
+                        group,
+                        admin,
+                        first -> AdminCalls.await(
+                                admin.alterConsumerGroupOffsets(group, first).all()))
+                .ensure(topics, OffsetSpec.earliest());
+        return new ConsumerSpec(group, () -> topics, decoder, topicIdHashes, clientIdSuffix, null);
+    }
+
+    /** Looks for recreated topics, and stores their loss. */
+    public void refresh(Admin admin) {
+        Map<String, String> found = new HashMap<>();
+        AdminCalls.describeExisting(admin, topics)
+                .forEach((topic, description) ->
+                        found.put(topic, SubscriptionOffsets.topicIdHash(description.topicId())));
+        if (topicIdHashes.entrySet().containsAll(found.entrySet())) {
+            return;
+        }
+        new TopicLosses(config).observe(admin, topics).forEach((topic, generation) -> {
+            // Before the hash, which lets the consumer read the new topic.
+            if (topic.equals(config.topicNames().commands())) {
+                decoder.setGeneration(generation.number());
+            }
+            topicIdHashes.put(topic, SubscriptionOffsets.topicIdHash(Uuid.fromString(generation.topicId())));
+        });
+    }
+}
