@@ -2,6 +2,7 @@ package io.tailrace.proof.router;
 
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
+import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.proof.ProofProcess;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.ParentChannel;
@@ -54,6 +55,14 @@ final class RouterPair {
 
     RouteVersion routes() {
         return routes;
+    }
+
+    /** The routes as the routers have them now. */
+    RoutesConfig routesConfig() {
+        return new RouterChildSettings(testbed.childSettings(), "any", testbed.directory, guarantee)
+                .config(routes)
+                .router()
+                .routes();
     }
 
     /** Reloads the running routers. Routers started later get these routes too. */

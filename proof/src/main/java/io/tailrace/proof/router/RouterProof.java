@@ -99,7 +99,7 @@ public final class RouterProof {
                 TopicObserver.Reader reader = observer.read(names.observedTopics())) {
             executor.start();
             testbed.log("Started two routers and an executor");
-            deleteDestination();
+            Set<String> deleted = deleteDestination();
             testbed.log("Deleted a destination topic for the duration of the kills");
             killUnderLoad(faults);
             admin.recreateDestination();
@@ -117,13 +117,15 @@ public final class RouterProof {
                 recreatedReader.finish();
                 reader.finish();
                 testbed.log("Checking the results");
-                return checkResults(faults.excused(), latency).toResult(settings.seed(), kills);
+                ProofResult result = checkResults(faults.excused(), latency).toResult(settings.seed(), kills);
+                result.addVerification(testbed.verify(routers.routesConfig()), deleted);
+                return result;
             }
         }
     }
 
-    /** Delivers to a destination, reads it, deletes it, and waits until both routers have noticed. */
-    private void deleteDestination() throws SQLException {
+    /** Delivers to a destination, reads it, deletes it, and waits until both routers have noticed. Returns its events. */
+    private Set<String> deleteDestination() throws SQLException {
         List<String> ids = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             ids.add(events.insert(RouterProofNames.DELETED, RouterProofNames.BEFORE_OUTAGE + i));
@@ -138,6 +140,7 @@ public final class RouterProof {
         routers.running().forEach(ProofProcess::mark);
         admin.deleteDestination();
         routers.running().forEach(router -> router.awaitReportSinceMark(Health.State.WAITING.name()));
+        return Set.copyOf(ids);
     }
 
     private void killUnderLoad(RouterFaults faults) throws SQLException {
