@@ -791,6 +791,8 @@
               <ignoredUnusedDeclaredDependencies>
                 <!-- Every package is @NullMarked, but the analysis finds no use in a module without @Nullable. -->
                 <dependency>org.jspecify:jspecify</dependency>
+                <!-- Has a supertype of Kafka's MetadataCache, which only the compiler reads. -->
+                <dependency>org.apache.kafka:kafka-server-common</dependency>
                 <!-- Archives, read as resources. -->
                 <dependency>io.zonky.test.postgres:*</dependency>
               </ignoredUnusedDeclaredDependencies>
