@@ -49,6 +49,24 @@ class RowShapeChangesTest {
     }
 
     @Test
+    void rowOfAnotherTableStopsTheEngineOnlyIfItMayBeAnEvent(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        String alter = "ALTER PUBLICATION " + EngineFixture.config(stack).publication();
+        stack.execute(
+                "CREATE TABLE orders (id int, tags int[])",
+                "CREATE TABLE former (id int, event_name text)",
+                alter + " ADD TABLE orders, former",
+                "INSERT INTO orders VALUES (1, '{1}')",
+                insert(OUTBOX, 1),
+                "INSERT INTO former VALUES (1, 'a.b')",
+                alter + " DROP TABLE orders, former");
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            assertThat(awaitFailure(fixture)).contains("a row of public.former");
+        }
+        assertThat(payloads(stack, 1)).containsExactly("1");
+    }
+
+    @Test
     @Tag("ci")
     void rowsOfRenamedOrMovedTableArriveWhole(Stack stack) throws Exception {
         EngineFixture.migrate(stack);

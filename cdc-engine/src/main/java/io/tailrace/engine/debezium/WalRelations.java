@@ -78,7 +78,10 @@ final class WalRelations extends PostgresSchema {
                                 && each.name().equals(table.id().table()))
                         .findAny());
         if (captured.isEmpty()) {
-            return unreadable(table, "it is neither the outbox nor the command table");
+            // A table that was published by mistake is ignored, unless it may be a former outbox or command table.
+            return table.columnWithName("event_name") == null && table.columnWithName("command_name") == null
+                    ? new Shape(table, ColumnLayout.named(List.of()), new int[0])
+                    : unreadable(table, "it is neither the outbox nor the command table");
         }
         Map<String, String> columns = new HashMap<>();
         table.columns().forEach(column -> columns.put(column.name(), typeName(column)));

@@ -28,7 +28,8 @@ record TableRules(TableNames names, List<CapturedTable> tables) {
         }
         return Optional.of(PreflightCheck.refusal(
                 ("There is no table %s, and the publication has %s instead: a table or its schema was renamed or moved."
-                                + " Undo that with ALTER TABLE or ALTER SCHEMA; no row is lost. If source.tables is wrong, correct it")
+                                + " Undo that with ALTER TABLE or ALTER SCHEMA; no row is lost. If source.tables is wrong, correct it."
+                                + " If the table was dropped instead, drop the others from the publication and check again")
                         .formatted(String.join(" or ", missing), String.join(" and ", others))));
     }
 
