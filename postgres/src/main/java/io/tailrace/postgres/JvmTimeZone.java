@@ -23,6 +23,9 @@ final class JvmTimeZone {
 
     private static final String INVALID_PARAMETER_VALUE = "22023";
 
+    /** PgBouncer's whole report if the server refuses any setting of the login. It only logs the server's error. */
+    private static final String REFUSED_BEHIND_POOLER = "invalid server parameter";
+
     /** Opens a connection. */
     interface Login {
         Connection open() throws SQLException;
@@ -76,12 +79,16 @@ final class JvmTimeZone {
         return candidates;
     }
 
-    /** The message may be translated, but not the name of the setting. A pooler passes on the server's error. */
     private static boolean isRefusedZone(SQLException error) {
         return Stream.<Throwable>iterate(error, cause -> cause != null, Throwable::getCause)
-                .anyMatch(cause -> cause instanceof SQLException sql
-                        && INVALID_PARAMETER_VALUE.equals(sql.getSQLState())
-                        && String.valueOf(sql.getMessage()).contains("TimeZone"));
+                .anyMatch(cause -> cause instanceof SQLException sql && mayBeAboutZone(sql));
+    }
+
+    /** The server's message may be translated, but not the name of the setting. */
+    private static boolean mayBeAboutZone(SQLException error) {
+        String message = String.valueOf(error.getMessage());
+        return message.contains(REFUSED_BEHIND_POOLER)
+                || (INVALID_PARAMETER_VALUE.equals(error.getSQLState()) && message.contains("TimeZone"));
     }
 
     private static void warnOfFixedOffset(TimeZone original, TimeZone replacement) {

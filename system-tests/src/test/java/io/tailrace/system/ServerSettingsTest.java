@@ -12,6 +12,7 @@ import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
+import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
@@ -30,6 +31,8 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.SimpleTimeZone;
+import java.util.TimeZone;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -110,6 +113,36 @@ class ServerSettingsTest {
             }
         } finally {
             pooler.destroyForcibly();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    @SuppressWarnings("ThreeLetterTimeZoneID")
+    void connectsThroughPoolerWithZoneThatTheServerDoesNotKnow(Stack stack, @TempDir Path directory) throws Exception {
+        Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
+        int port = FreePorts.next();
+        Process pooler = startPgBouncer(stack, directory, port);
+        try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
+            TailraceConfig pooled = withPort(pipeline, port).config();
+            await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> assertNoSessionSettingsLeaked(pooled));
+
+            assertThat(sessionTime(pooled, TimeZone.getTimeZone("IST"))).isEqualTo("05:30");
+            assertThat(sessionTime(pooled, new SimpleTimeZone(-77 * 60_000, "Nowhere/Known")))
+                    .isEqualTo("22:43");
+        } finally {
+            pooler.destroyForcibly();
+        }
+    }
+
+    private static String sessionTime(TailraceConfig config, TimeZone zone) throws SQLException {
+        TimeZone before = TimeZone.getDefault();
+        TimeZone.setDefault(zone);
+        try (Connection session =
+                Sessions.of(config.source(), SessionPurpose.WORKER).open()) {
+            return Sql.one(session, "SELECT to_char(timestamptz '2020-07-01Z', 'HH24:MI')", row -> row.getString(1));
+        } finally {
+            TimeZone.setDefault(before);
         }
     }
 
