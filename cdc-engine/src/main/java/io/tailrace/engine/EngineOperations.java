@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 public final class EngineOperations {
 
     private static final Duration PROBE_TIMEOUT = Duration.ofMinutes(1);
+    private static final String TERMINATED = "57P01";
 
     private final TailraceConfig config;
     private final SourceDatabase source;
@@ -47,24 +48,35 @@ public final class EngineOperations {
      * @throws org.apache.kafka.common.KafkaException if Kafka cannot be queried
      */
     public List<String> refusals() throws SQLException {
+        return findRefusals(true);
+    }
 
+    /**
+     * Like {@link #refusals}, but never takes the slot, so it cannot delay an engine's start. It reports a restored
+     * snapshot only once an engine has refused it.
+     */
+    public List<String> refusalsWithoutDecoding() throws SQLException {
+        return findRefusals(false);
+    }
+
+    private List<String> findRefusals(boolean mayDecode) throws SQLException {
         // The source is read twice, because a running engine advances position and slot meanwhile. On a healthy source,
         // a slot read before the position is never ahead of it, and a WAL end read after it is never behind it.
         SourceState before = source.readState();
         EngineTopics topics = new EngineTopics(config);
         EngineTopics.TopicIds ids = topics.ids();
         Optional<WalPosition> last = topics.lastPosition(ids);
-        SourceState facts = readState(last).withSlot(before.slot());
+        SourceState facts = (mayDecode ? readState(last) : source.readState(last)).withSlot(before.slot());
         PreflightResult result = preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands());
         return messages(facts.owner().isPresent() ? result.problems() : result.sourceProblems());
     }
 
-    /** An engine that streams from the slot has verified the WAL itself. */
+    /** An engine that streams from the slot, or that takes it from this check, verifies the WAL itself. */
     private SourceState readState(Optional<WalPosition> last) throws SQLException {
         try {
             return source.readVerifiedState(last, PROBE_TIMEOUT);
         } catch (SQLException e) {
-            if (!CommitProbe.SLOT_IN_USE.equals(e.getSQLState())) {
+            if (!CommitProbe.SLOT_IN_USE.equals(e.getSQLState()) && !TERMINATED.equals(e.getSQLState())) {
                 throw e;
             }
             return source.readState(last);

@@ -73,7 +73,10 @@ class RestoredSnapshotTest {
                     .singleElement()
                     .asString()
                     .contains("restored from a snapshot");
+            assertThat(new EngineOperations(config).refusalsWithoutDecoding()).isEmpty();
             RefusalTest.assertRefused(stack, config, "restored from a snapshot", "recover --from-table");
+            assertThat(new EngineOperations(config).refusalsWithoutDecoding())
+                    .anyMatch(refusal -> refusal.contains("restored from a snapshot"));
 
             assertThat(new EngineOperations(config(stack, original)).refusals()).isEmpty();
             capture(stack, original, 1, ROWS + 2);

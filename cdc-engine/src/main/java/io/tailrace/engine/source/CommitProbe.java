@@ -42,6 +42,9 @@ public record CommitProbe(SourceConnections connections, PreflightCheck prefligh
 
     private static final String TIMED_OUT = "57014";
 
+    /** The server spools a whole peek: {@code temp_file_limit} was exceeded, or the disk is full. */
+    private static final List<String> NO_ROOM = List.of("53400", "53100");
+
     private static final long MICROS_FROM_1970_TO_2000 = 946_684_800_000_000L;
 
     /** A commit of pgoutput has 'C', flags (1 byte), two LSNs (8 each) and microseconds since 2000 (8). */
@@ -109,6 +112,13 @@ public record CommitProbe(SourceConnections connections, PreflightCheck prefligh
                         "slot %s was not decoded in time, so a restored snapshot cannot be ruled out. The server may be waiting for a standby of synchronized_standby_slots. An engine repeats this check at its start, without a limit"
                                 .formatted(preflight.slotName()),
                         TIMED_OUT,
+                        e);
+            }
+            if (NO_ROOM.contains(String.valueOf(e.getSQLState()))) {
+                throw new SQLException(
+                        "slot %s cannot be checked for a restored snapshot, because the server has no room to decode it: %s. Free disk space, or lift the limit until the engine has started: ALTER ROLE <source.user> SET temp_file_limit = -1"
+                                .formatted(preflight.slotName(), e.getMessage()),
+                        e.getSQLState(),
                         e);
             }
             throw e;

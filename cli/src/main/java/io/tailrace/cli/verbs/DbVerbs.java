@@ -304,7 +304,7 @@ public final class DbVerbs extends Verb.Group {
         kafkaProblem.ifPresent(
                 reason -> err.println("note: the slot is not compared with the position in Kafka: " + reason));
         try {
-            return kafkaProblem.isPresent() ? engine.refusalsWithoutPosition() : engine.refusals();
+            return kafkaProblem.isPresent() ? engine.refusalsWithoutPosition() : engine.refusalsWithoutDecoding();
         } catch (ConnectFailure failure) {
             if (!failure.isPooler()) {
                 throw failure;

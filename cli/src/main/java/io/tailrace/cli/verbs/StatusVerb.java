@@ -145,7 +145,7 @@ public final class StatusVerb extends Verb.WithOutput {
 
     private static EngineCheckResult checkEngine(TailraceConfig config) {
         try {
-            return new EngineCheckResult(new EngineOperations(config).refusals(), "");
+            return new EngineCheckResult(new EngineOperations(config).refusalsWithoutDecoding(), "");
         } catch (SQLException | KafkaException | StartRefused e) {
             // The operator's role may lack the privilege to open a replication connection.
             return new EngineCheckResult(List.of(), String.valueOf(e.getMessage()));
