@@ -27,6 +27,7 @@ import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SlotMonitor;
 import io.tailrace.engine.source.SourceDatabase;
 import io.tailrace.engine.source.SynchronousStandbys;
+import io.tailrace.postgres.StandbyNames;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -64,9 +65,7 @@ final class EngineRun {
 
     private static final String PLANNED_END = "";
 
-    /** How long a run lasts that may not confirm: at least a minute by default, and several times its own startup. */
-    private static final int HEARTBEATS_PER_ADVANCE = 12;
-
+    /** A run that may not confirm lasts at least this many times its own startup. */
     private static final int STARTUPS_PER_ADVANCE = 5;
 
     private final TailraceConfig config;
@@ -173,7 +172,7 @@ final class EngineRun {
         if (amongStandbys) {
             // Counted from the first progress and scaled by the startup, so that even a slow run achieves something.
             long millis = Math.max(
-                    config.engine().heartbeatInterval().toMillis() * HEARTBEATS_PER_ADVANCE,
+                    config.engine().heartbeatInterval().toMillis() * StandbyNames.HEARTBEATS_PER_ADVANCE,
                     startupTimer.total().toMillis() * STARTUPS_PER_ADVANCE);
             var unused = ended.completeOnTimeout(PLANNED_END, millis, TimeUnit.MILLISECONDS);
         }

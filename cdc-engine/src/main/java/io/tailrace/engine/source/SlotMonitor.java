@@ -4,6 +4,7 @@ import io.tailrace.contract.Daemons;
 import io.tailrace.engine.preflight.CapturedTable;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.StandbyNames;
 import io.tailrace.schema.Publication;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -143,7 +144,7 @@ public final class SlotMonitor implements AutoCloseable {
         publicationListener.accept(
                 Publication.read(session, preflight.publicationName()),
                 CapturedTableReader.read(session, preflight.tables()));
-        checkStandbys(SynchronousStandbys.includeEngine(session, slot));
+        checkStandbys(StandbyNames.includeEngine(session, slot));
         movedTables.poll(session);
         Instant queryStart = clock.instant();
         return Sql.first(session, QUERY, row -> read(row, queryStart), slot);

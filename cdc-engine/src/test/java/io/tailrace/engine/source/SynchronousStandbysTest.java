@@ -2,6 +2,7 @@ package io.tailrace.engine.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.postgres.StandbyNames;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,18 +21,18 @@ class SynchronousStandbysTest {
                 "\"a\"\"\",*"
             })
     void matchesWildcardAndOwnName(String setting) {
-        assertThat(SynchronousStandbys.matches(setting, "shop")).isTrue();
+        assertThat(StandbyNames.matches(setting, "shop")).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a", "ANY 1 (a, b)", "\"a, *\"", "\"tailrace-stream-shop2\""})
     void doesNotMatchOtherNames(String setting) {
-        assertThat(SynchronousStandbys.matches(setting, "shop")).isFalse();
+        assertThat(StandbyNames.matches(setting, "shop")).isFalse();
     }
 
     @Test
     void matchesTheNameAsTheServerTruncatesIt() {
-        assertThat(SynchronousStandbys.matches("\"tailrace-stream-" + "s".repeat(47) + "\"", "s".repeat(63)))
+        assertThat(StandbyNames.matches("\"tailrace-stream-" + "s".repeat(47) + "\"", "s".repeat(63)))
                 .isTrue();
     }
 }

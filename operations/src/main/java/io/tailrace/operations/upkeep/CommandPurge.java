@@ -37,7 +37,7 @@ public final class CommandPurge {
     public CommandPurge(TailraceConfig config) {
         this.database = new OperatorDatabase(config.source());
         this.tables = config.source().tables();
-        this.engine = new EngineProgress(config.slot());
+        this.engine = new EngineProgress(config);
         this.purgeLock = new PurgeLock(tables);
     }
 

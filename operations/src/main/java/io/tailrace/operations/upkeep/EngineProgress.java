@@ -1,6 +1,8 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.StandbyNames;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -24,10 +26,10 @@ final class EngineProgress {
             SELECT confirmed_flush_lsn >= ?::pg_lsn FROM pg_replication_slots
             WHERE slot_name = ? AND database = current_database()""";
 
-    private final String slot;
+    private final TailraceConfig config;
 
-    EngineProgress(String slot) {
-        this.slot = Objects.requireNonNull(slot);
+    EngineProgress(TailraceConfig config) {
+        this.config = Objects.requireNonNull(config);
     }
 
     /**
@@ -46,8 +48,9 @@ final class EngineProgress {
             throws SQLException {
         record WalSnapshot(long xmin, String lsn) {}
         WalSnapshot now = Sql.one(connection, SELECT_HORIZON, row -> new WalSnapshot(row.getLong(1), row.getString(2)));
-        long deadline = System.nanoTime() + timeout.toNanos();
-        while (!Sql.isTrue(connection, CONFIRMED, now.lsn(), slot)) {
+        long deadline = System.nanoTime()
+                + StandbyNames.slotTimeout(connection, config, timeout).toNanos();
+        while (!Sql.isTrue(connection, CONFIRMED, now.lsn(), config.slot())) {
             if (System.nanoTime() - deadline > 0 || !sleeper.sleep(POLL_INTERVAL)) {
                 return Optional.empty();
             }

@@ -45,7 +45,7 @@ final class LostRowReconciler {
         this.channel = channel;
         this.overdue = overdue;
         this.rows = isCommands ? new OverdueCommands(config.source().tables()) : new OverdueInboxRows(config, channel);
-        this.engine = isCommands ? Optional.of(new EngineProgress(config.slot())) : Optional.empty();
+        this.engine = isCommands ? Optional.of(new EngineProgress(config)) : Optional.empty();
         this.lagCheck = new ConsumerLagCheck(config, channel);
         this.metrics = metrics;
         this.clock = clock;

@@ -87,7 +87,7 @@ final class RetentionJob {
             throws SQLException {
         if (!retention.done().isZero() && !executorsNeedFinishedRows()) {
             Optional<ReadHorizon> horizon =
-                    new EngineProgress(config.slot()).awaitConfirmedTwice(connection, ENGINE_TIMEOUT, sleeper);
+                    new EngineProgress(config).awaitConfirmedTwice(connection, ENGINE_TIMEOUT, sleeper);
             if (!sleeper.sleep(Duration.ZERO)) {
                 return; // Shutdown ended the wait.
             }

@@ -4,6 +4,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.StandbyNames;
 import io.tailrace.postgres.moved.MovedTableCheck;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -241,7 +242,8 @@ final class Tables {
     }
 
     /** A recovery moves the slot before it publishes the rows. Only a running engine confirms a second, later position. */
-    boolean awaitEngineTwice(Duration timeout) throws SQLException {
+    boolean awaitEngineTwice(Duration patience) throws SQLException {
+        Duration timeout = StandbyNames.slotTimeout(connection, config, patience);
         if (!awaitEngine(timeout)) {
             return false;
         }

@@ -38,7 +38,7 @@ class RecoverableRowsTest {
                 TableFixture.SlotAdvancer engine = tables.startAdvancer()) {
             // An open transaction in another database holds back the snapshot's xmin.
             await().atMost(TIMEOUT).untilAsserted(() -> {
-                ReadHorizon read = new EngineProgress(tables.config.slot())
+                ReadHorizon read = new EngineProgress(tables.config)
                         .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
                         .orElseThrow();
                 RowPurger.ofEvents(TableNames.DEFAULT, List.of())
@@ -65,7 +65,7 @@ class RecoverableRowsTest {
         try (Connection upkeep = stack.connect();
                 TableFixture.SlotAdvancer engine = tables.startAdvancer()) {
             await().atMost(TIMEOUT).until(() -> {
-                ReadHorizon read = new EngineProgress(tables.config.slot())
+                ReadHorizon read = new EngineProgress(tables.config)
                         .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
                         .orElseThrow();
                 return events.delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER) > 0;
@@ -88,7 +88,7 @@ class RecoverableRowsTest {
         try (Connection upkeep = stack.connect();
                 TableFixture.SlotAdvancer ignored = tables.startAdvancer()) {
             await().atMost(TIMEOUT).until(() -> {
-                ReadHorizon read = new EngineProgress(tables.config.slot())
+                ReadHorizon read = new EngineProgress(tables.config)
                         .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
                         .orElseThrow();
                 return events.delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER) > 0;
@@ -113,7 +113,7 @@ class RecoverableRowsTest {
             return true;
         };
         try (Connection upkeep = stack.connect()) {
-            assertThat(new EngineProgress(slot).awaitConfirmedTwice(upkeep, TIMEOUT, recovering))
+            assertThat(new EngineProgress(tables.config).awaitConfirmedTwice(upkeep, TIMEOUT, recovering))
                     .isEmpty();
         }
     }

@@ -115,7 +115,7 @@ class RetentionJobTest {
             return left.size() < 2;
         };
         try (Connection upkeep = stack.connect()) {
-            ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config.slot()), upkeep);
+            ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
             assertThat(events.delete(upkeep, week, horizon, Set.of(), twice)).isEqualTo(2_000);
             assertThat(left).as("each batch is committed").isEqualTo(List.of(1_500, 500));
             assertThat(events.delete(upkeep, week, horizon, Set.of(), SLEEPER)).isEqualTo(500);
@@ -132,7 +132,7 @@ class RetentionJobTest {
         limitDeleteSize(30);
         RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
         try (Connection upkeep = stack.connect()) {
-            ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config.slot()), upkeep);
+            ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
             assertThat(events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), SLEEPER))
                     .isEqualTo(100);
         }
@@ -190,7 +190,7 @@ class RetentionJobTest {
                 "CREATE TABLE parted.delivery (LIKE tailrace.delivery)", "GRANT SELECT ON parted.delivery TO PUBLIC");
         RowPurger events = RowPurger.ofEvents(new TableNames("parted", "outbox", "internal_command"), List.of());
         try (Connection upkeep = stack.connect()) {
-            ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config.slot()), upkeep);
+            ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
             upkeep.createStatement().execute("SET ROLE " + cleaner);
 
             assertThatThrownBy(() -> events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), SLEEPER))
@@ -251,7 +251,7 @@ class RetentionJobTest {
     @Test
     void keepsRowsThatEngineHasNotRead() throws Exception {
         RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
-        EngineProgress engine = new EngineProgress(tables.config.slot());
+        EngineProgress engine = new EngineProgress(tables.config);
         Duration week = Duration.ofDays(7);
         try (Connection upkeep = stack.connect();
                 Connection late = stack.connect()) {
