@@ -29,6 +29,7 @@ class StockResumeTest {
                 List.of(new Phase(Fault.ENGINE, 6, EnumSet.of(KillPoint.BEFORE_SEND))));
         assertThat(verdict.isClean()).isFalse();
         assertThat((Long) verdict.json().get("missing")).isPositive();
+        assertThat((Long) verdict.json().get("verifyMissing")).isPositive();
         assertThat(verdict.findings()).anyMatch(example -> example.startsWith("missing"));
     }
 }

@@ -56,10 +56,22 @@ public final class ClusterProof {
         List<ClusterLoad.Written> written = runLoad();
         cluster.log("checking every row");
         new ClusterChecker(cluster, written).addTo(result);
+        verify();
         result.put("warningsWhileHealthy", warnings.count());
         warnings.examples().forEach(line -> cluster.log("logged while healthy by " + line));
         result.put("seconds", cluster.elapsed().toSeconds());
         return result;
+    }
+
+    /** Runs the verb as an operator would. It shares no code with the proof's own checks, and must agree with them. */
+    private void verify() {
+        cluster.log("running tailrace verify");
+        int code = cluster.runVerb("verify", "--since", "6d", "--scan");
+        result.addViolations("verifyExitCode", code);
+        if (code != 0) {
+            result.addExamples(
+                    List.of("tailrace verify exited with %s; see %s".formatted(code, cluster.logFile("verify"))));
+        }
     }
 
     /** Returns the committed rows. */

@@ -32,6 +32,8 @@ class RouterProofTest {
         ProofResult verdict = run(10, Guarantee.AT_LEAST_ONCE);
         assertThat(verdict.isClean()).isFalse();
         assertThat((Long) verdict.json().get("duplicated")).isPositive();
+        assertThat((Long) verdict.json().get("verifyDoubled")).isPositive();
+        assertThat((Long) verdict.json().get("verifyMissing")).isZero();
         assertThat((Long) verdict.json().get("missing")).isZero();
         assertThat(verdict.findings()).anyMatch(finding -> finding.contains("doubled"));
     }
