@@ -258,7 +258,7 @@ groups:
           summary: Executors of {{ $labels.source }} have different handlers and forward commands.
           runbook: runbooks/TailraceHandlersDiffer.md
       - alert: TailraceHandlerMissing
-        # An average, because an executor that has only another version of the name resumes it for moments.
+        # An average, because an executor that has the handler but cannot get the rows resumes the name for moments.
         expr: |
           max by (namespace, source, subscription) (avg_over_time(tailrace_executor_paused_names{kind="missing"}[5m])) > 0.5
           or max by (namespace, source, subscription) (tailrace_executor_has_handlers) < 1

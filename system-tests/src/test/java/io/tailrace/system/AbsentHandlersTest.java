@@ -119,6 +119,22 @@ class AbsentHandlersTest {
         }
     }
 
+    @Test
+    @Tag("ci")
+    void versionIsGivenUpAlthoughAnotherVersionHasAHandler() throws SQLException {
+        startExecutor(Handlers.builder().add(new UpTo(1)).build());
+        pipeline.stack().execute("""
+                INSERT INTO tailrace.outbox (event_name, event_version, ordering_key, payload)
+                VALUES ('shop.order', 2, 'e', '{"n":1}'), ('shop.order', 1, 'e', '{"n":2}')""");
+        awaitWaiting(INBOX);
+        assertThat(count("tailrace.pause", "name = 'shop.order.v2'")).isOne();
+
+        pipeline.stack().execute("UPDATE tailrace.pause SET probe_at = now()");
+        await().atMost(TIMEOUT).until(() -> !app.effectsOf("e").isEmpty());
+        assertThat(app.effectsOf("e")).containsExactly(2);
+        assertThat(count(INBOX, "reason = 'handler-missing'")).isOne();
+    }
+
     private record UpTo(int version) implements EventHandler {
         @Override
         public String subscription() {

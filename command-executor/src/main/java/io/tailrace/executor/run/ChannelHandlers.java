@@ -45,6 +45,20 @@ public record ChannelHandlers(String channel, Handlers handlers) {
                 : handlers.events().handles(channel, name);
     }
 
+    /**
+     * Returns the name to pause for an event that has no handler. If another version has one, the name gets the event's
+     * version as a suffix. This executor would otherwise resume the name again and again, and so reset its timeout.
+     */
+    String nameToPause(String eventName, int version) {
+        return RowName.event(eventName)
+                .name()
+                .filter(name -> hasHandler(eventName))
+                .flatMap(name ->
+                        RowName.event(name.unversioned() + ".v" + version).name())
+                .map(RowName::text)
+                .orElse(eventName);
+    }
+
     public Optional<EventHandler> find(EventContent event) {
         return handlers.events().find(channel, event.name(), event.version());
     }

@@ -5,6 +5,7 @@ import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
@@ -154,16 +155,22 @@ final class RowClaimer {
     }
 
     private RowDecision withoutHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
-        boolean wait = context.pauses().mayWait(claim.name());
+        EventContent event = claim.request().event();
+        String name = event == null
+                        || channel.config().switchedOffReason(claim.name()).isPresent()
+                ? claim.name()
+                : channel.handlers().nameToPause(claim.name(), event.version());
+        boolean wait = context.pauses().mayWait(name);
         context.metrics().recordMissingHandler();
-        if (claim.request().event() != null && !wait) {
+        if (event != null && !wait) {
             return channel.policy(claim, task).eventHandlerMissing();
         }
         RowDecision decision = channel.policy(claim, task)
-                .handlerMissing(wait, context.pauses().describeMissingHandler(claim.name()));
+                .handlerMissing(wait, context.pauses().describeMissingHandler(name));
         if (decision instanceof RowDecision.Pause) {
             // Commits with the stamp.
-            context.pauses().pauseForMissingHandler(connection, claim.name());
+            context.pauses().pauseForMissingHandler(connection, name);
+            return new RowDecision.Pause(name, decision.errorDetails());
         }
         return decision;
     }
