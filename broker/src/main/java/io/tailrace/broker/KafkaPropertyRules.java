@@ -30,21 +30,23 @@ public final class KafkaPropertyRules {
 
     private static final String PASSED = """
             acceptable.recovery.lag allow.os.group.write.access application.server auto.commit.interval.ms
+            bootstrap.resolve.timeout.ms buffer.memory.allocation.strategy
             buffered.records.per.partition built.in.metrics.version check.crcs client.dns.lookup client.id
             client.rack compression.gzip.level compression.lz4.level compression.type compression.zstd.level
             config.providers connections.max.idle.ms enable.metrics.push exclude.internal.topics fetch.min.bytes
             heartbeat.interval.ms interceptor.classes internal.throw.on.fetch.stable.offset.unsupported
-            log.summary.interval.ms max.poll.interval.ms max.warmup.replicas metadata.max.idle.ms
+            log.summary.interval.ms max.poll.interval.ms max.warmup.replicas metadata.cluster.check.enable
+            metadata.max.idle.ms
             metadata.recovery.rebootstrap.trigger.ms metadata.recovery.strategy metric.reporters metrics.num.samples
             metrics.recording.level metrics.sample.window.ms num.standby.replicas
-            partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms
+            partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms partitioner.rack.aware
             probing.rebalance.interval.ms processing.exception.handler.global.enabled processor.wrapper.class
             rack.aware.assignment.non_overlap_cost rack.aware.assignment.strategy rack.aware.assignment.tags
             rack.aware.assignment.traffic_cost receive.buffer.bytes reconnect.backoff.max.ms reconnect.backoff.ms
             repartition.purge.interval.ms retry.backoff.max.ms retry.backoff.ms security.protocol security.providers
             send.buffer.bytes session.timeout.ms socket.connection.setup.timeout.max.ms
             socket.connection.setup.timeout.ms state.cleanup.delay.ms task.assignor.class task.timeout.ms
-            topology.optimization upgrade.from window.size.ms windowed.inner.class.serde
+            topology.description.push.enabled topology.optimization upgrade.from window.size.ms windowed.inner.class.serde
             windowstore.changelog.additional.retention.ms
             """;
 
@@ -56,12 +58,13 @@ public final class KafkaPropertyRules {
 
     private static final String IGNORED = """
             cache.max.bytes.buffering default.client.supplier default.deserialization.exception.handler
-            default.dsl.store default.key.serde default.list.key.serde.inner default.list.key.serde.type
+            default.dsl.store default.interactive.query.isolation.level
+            default.key.serde default.list.key.serde.inner default.list.key.serde.type
             default.list.value.serde.inner default.list.value.serde.type default.timestamp.extractor
             default.value.serde deserialization.exception.handler dsl.store.format dsl.store.suppliers.class
             ensure.explicit.internal.resource.naming group.id key.deserializer key.serializer max.task.idle.ms
             poll.ms rocksdb.config.setter state.cleanup.dir.max.age.ms statestore.cache.max.bytes
-            topic.cleanup.policy topic.compression.type topic.delete.retention.ms
+            statestore.uncommitted.max.bytes topic.cleanup.policy topic.compression.type topic.delete.retention.ms
             topic.unclean.leader.election.enable value.deserializer value.serializer
             """;
 
@@ -80,7 +83,7 @@ public final class KafkaPropertyRules {
         addFixed("acks", "all");
         addFixed("enable.idempotence", "true");
         addFixed("isolation.level", "read_committed");
-        addFixed("enable.auto.commit allow.auto.create.topics", "false");
+        addFixed("enable.auto.commit allow.auto.create.topics enable.transactional.statestores", "false");
         addFixed("auto.offset.reset", "none");
         addFixed("group.protocol", "classic");
         addSetBy("bootstrap.servers", "kafka.bootstrap-servers");
