@@ -76,9 +76,8 @@ class ScrubberTest {
                             config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                 scrubber.start();
                 shop.awaitUntil(() -> lag() > 1);
-                assertThat(hasSecret(stack, done))
-                        .as("an uncommitted row does not delay the others")
-                        .isFalse();
+                // An uncommitted row does not delay the others.
+                shop.awaitUntil(() -> !hasSecret(stack, done));
                 writer.commit();
                 shop.awaitUntil(() -> !hasSecret(stack, uncommitted));
                 assertThat(hasSecret(stack, done)).as("still").isFalse();

@@ -338,7 +338,9 @@ class RetentionJobTest {
         try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
                 Upkeep upkeep = startRetention(
                         billing.with(new RetentionConfig(Duration.ofDays(7), Duration.ofDays(30), NEVER)))) {
-            await().atMost(TIMEOUT).until(() -> counter("purged.rows", "table", "delivery") > 0);
+            await().atMost(TIMEOUT)
+                    .until(() -> counter("purged.rows", "table", "delivery") > 0
+                            && counter("purged.rows", "table", "outbox") > 0);
         }
         assertThat(letters("billing")).isEqualTo(Set.of(id(2)));
         assertThat(counter("expired.letters", "x", "billing")).isEqualTo(1);
