@@ -4,7 +4,10 @@ import io.tailrace.broker.TopicLosses;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.reconcile.Reconciliation;
 import java.time.Clock;
 import java.time.Instant;
@@ -46,6 +49,17 @@ public final class ReconcileVerb extends Verb.OnOneSource {
                             + " Choose a time before every event that is still unhandled, or newer ones overtake it.")
     private @Nullable Instant since;
 
+    @Option(names = "--subscription", paramLabel = "<name>", description = "Only this subscription, and no commands.")
+    private @Nullable String subscription;
+
+    @Option(
+            names = "--until",
+            paramLabel = "<time>",
+            converter = TimeWindowOptions.TimeConverter.class,
+            description =
+                    "With --subscription and --since: of the events without an inbox row, only those committed before this time.")
+    private Instant until = Instant.MAX;
+
     @Option(names = "--dry-run", description = "Count the rows; nothing is written.")
     private boolean dryRun;
 
@@ -54,12 +68,21 @@ public final class ReconcileVerb extends Verb.OnOneSource {
 
     @Override
     public Integer call() {
+        if (!until.equals(Instant.MAX) && (subscription == null || since == null || !since.isBefore(until))) {
+            throw new UsageError("--until needs --subscription and an earlier --since");
+        }
         TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+        Optional<SubscriptionConfig> only = Optional.ofNullable(subscription).map(name -> find(name, loadedConfig));
         List<Reconciliation.Counts> counts;
         try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
             TopicLosses losses = new TopicLosses(loadedConfig);
-            List<TopicLosses.Loss> lost = dryRun ? List.of() : losses.open(loadedConfig.channels());
-            counts = new Reconciliation(loadedConfig, Clock.systemUTC()).run(Optional.ofNullable(since), dryRun);
+            // A lost topic may have held the rows of other channels too.
+            List<TopicLosses.Loss> lost = dryRun || only.isPresent() ? List.of() : losses.open(loadedConfig.channels());
+            Reconciliation reconciliation = new Reconciliation(loadedConfig, Clock.systemUTC());
+            Optional<Instant> start = Optional.ofNullable(since);
+            counts = only.isPresent()
+                    ? List.of(reconciliation.run(only.get(), start.map(each -> new TimeWindow(each, until)), dryRun))
+                    : reconciliation.run(start, dryRun);
             counts.forEach(each ->
                     log.add("%s: %s sent".formatted(each.channel(), each.pending() + each.dead() + each.unhandled())));
             losses.markReconciled(lost);
@@ -74,6 +97,14 @@ public final class ReconcileVerb extends Verb.OnOneSource {
             err().println("nothing was written");
         }
         return ExitCodes.OK;
+    }
+
+    private static SubscriptionConfig find(String name, TailraceConfig config) {
+        return config.subscriptions().stream()
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new UsageError("--subscription '%s' is not in the configuration, which has: %s"
+                        .formatted(name, config.subscriptionNames())));
     }
 
     private static OutputRow row(Reconciliation.Counts counts) {

@@ -72,6 +72,16 @@ public final class Reconciliation {
         return List.copyOf(counts);
     }
 
+    /**
+     * Like {@link #run(Optional, boolean)}, for one subscription and no commands.
+     *
+     * @param window the commit times of the events without an inbox row that are sent
+     */
+    public Counts run(SubscriptionConfig subscription, Optional<TimeWindow> window, boolean dryRun) {
+        window.map(TimeWindow::since).ifPresent(this::requireInInbox);
+        return new InboxReconciler(config, subscription, dryRun).run(window);
+    }
+
     /** An event whose inbox row was purged would look unhandled. The margin allows for a purge during the run. */
     private void requireInInbox(Instant since) {
         Duration retention = config.retention().inbox();
