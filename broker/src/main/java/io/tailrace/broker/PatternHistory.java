@@ -5,6 +5,7 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Records in the operations topic since when a subscription has had each event pattern. Stateless.
@@ -23,7 +24,17 @@ public final class PatternHistory {
      * @param since the subscription handles each matching event that is routed from then on; by an executor's clock
      * @param fromEarliest whether it also handles the older ones that their topics still had
      */
-    public record Start(Instant since, boolean fromEarliest) {}
+    public record Start(Instant since, boolean fromEarliest) {
+
+        /** Empty if the value is unreadable. It then counts as absent, so the next start of an executor replaces it. */
+        public static Optional<Start> parse(String value) {
+            try {
+                return Optional.of(new Start(Instant.parse(value.split(" ", 2)[0]), value.contains(EARLIEST)));
+            } catch (DateTimeException unreadable) {
+                return Optional.empty();
+            }
+        }
+    }
 
     private final OperationsTopic operations;
     private final String prefix;
@@ -31,19 +42,20 @@ public final class PatternHistory {
     /** @param config restricted to one source */
     public PatternHistory(TailraceConfig config, String subscription) {
         this.operations = new OperationsTopic(config);
-        this.prefix = "pattern/%s/%s/".formatted(subscription, config.source().name());
+        this.prefix = prefix(subscription, config.source().name());
+    }
+
+    /** Returns what precedes the pattern in a key, for a caller that reads the operations topic itself. */
+    public static String prefix(String subscription, String source) {
+        return "pattern/%s/%s/".formatted(subscription, source);
     }
 
     /** Returns the starts by pattern. */
     public Map<String, Start> read() {
         Map<String, Start> starts = new HashMap<>();
-        operations.read(prefix).forEach((pattern, value) -> {
-            try {
-                starts.put(pattern, new Start(Instant.parse(value.split(" ", 2)[0]), value.contains(EARLIEST)));
-            } catch (DateTimeException unreadable) {
-                // Counts as absent, so the next start of an executor replaces it.
-            }
-        });
+        operations
+                .read(prefix)
+                .forEach((pattern, value) -> Start.parse(value).ifPresent(start -> starts.put(pattern, start)));
         return starts;
     }
 

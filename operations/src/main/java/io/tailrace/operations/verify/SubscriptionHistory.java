@@ -1,5 +1,6 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.broker.PatternHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
@@ -46,7 +47,7 @@ final class SubscriptionHistory {
     private List<String> latest;
 
     SubscriptionHistory(SubscriptionConfig subscription, String source, String group) {
-        this.sincePrefix = "pattern/" + subscription.name() + "/" + source + "/";
+        this.sincePrefix = PatternHistory.prefix(subscription.name(), source);
         this.subscription = subscription;
         this.patternsPrefix = "patterns/" + group + "/";
         this.begunPrefix = "begun/" + group + "/";
@@ -63,8 +64,12 @@ final class SubscriptionHistory {
             patternsByDigest.put(
                     key.substring(patternsPrefix.length()), value.lines().toList());
         } else if (key.startsWith(sincePrefix)) {
-            sinceByPattern.put(
-                    key.substring(sincePrefix.length()), value.endsWith(" earliest") ? Long.MIN_VALUE : time);
+            PatternHistory.Start.parse(value)
+                    .ifPresent(start -> sinceByPattern.put(
+                            key.substring(sincePrefix.length()),
+                            start.fromEarliest()
+                                    ? Long.MIN_VALUE
+                                    : start.since().toEpochMilli()));
         } else if (key.startsWith(begunPrefix)) {
             begunByTopic.put(key.substring(begunPrefix.length()), time);
         }
@@ -76,6 +81,10 @@ final class SubscriptionHistory {
         if (tag.matches()) {
             readers.put(partition, tag.group(1));
         }
+    }
+
+    boolean hasBegunToRead(String topic) {
+        return begunByTopic.containsKey(topic);
     }
 
     boolean takes(Fact event) {
