@@ -10,6 +10,7 @@ import io.tailrace.broker.KafkaClients;
 import io.tailrace.contract.Part;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.operations.verify.Verifier;
 import io.tailrace.operations.verify.VerifyReport;
@@ -22,6 +23,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -84,8 +86,17 @@ final class VerifiedPipeline implements AutoCloseable {
     }
 
     VerifyReport report() {
-        return new Verifier(parts.config(), Clock.systemUTC(), line -> {})
-                .run(VerifyRequest.since(start, parts.config().router().routes()));
+        return report(start, Duration.ZERO);
+    }
+
+    VerifyReport report(Instant since, Duration clockAhead, String... alsoTopics) {
+        return new Verifier(parts.config(), Clock.offset(Clock.systemUTC(), clockAhead), line -> {})
+                .run(new VerifyRequest(
+                        new TimeWindow(since, Instant.MAX),
+                        parts.config().router().routes(),
+                        Set.of(alsoTopics),
+                        VerifyRequest.DEFAULT_PATIENCE,
+                        VerifyRequest.DEFAULT_SCAN_BYTES));
     }
 
     /** Verifies until the counts of a channel are these and no others. No verification may find a wrong row meanwhile. */

@@ -180,7 +180,9 @@ class VerifyLossesTest {
             pipeline.mend(pipeline.expectWrong("missing commands", List.of(dead, command)));
 
             pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
-            pipeline.mend(pipeline.expectWrong("missing billing", events));
+            String skipped = pipeline.expectWrong("missing billing", events);
+            assertThat(skipped).containsPattern("reconcile --subscription billing --since \\S+ --until \\S+");
+            pipeline.mend(skipped);
 
             pipeline.startExecutor();
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 3L));

@@ -11,10 +11,12 @@ import io.tailrace.operations.verify.VerifyReport;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -29,6 +31,13 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
 
     /** A command that mends rows, and what to know before running it. */
     private record Remedy(String advice, String command) {}
+
+    /** The findings that one command mends. Only skipped events need one for each subscription. */
+    private record Group(Fault fault, String subscription) {
+        static Group of(Finding finding) {
+            return new Group(finding.fault(), finding.fault() == Fault.SKIPPED ? finding.channel() : "");
+        }
+    }
 
     void print(List<VerifyReport> reports) {
         if (output.isJson()) {
@@ -57,8 +66,15 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                         switch (result(reports)) {
                             case "wrong" -> "WRONG: %,d missing, %,d doubled.".formatted(missing, doubled);
                             case "incomplete" -> "Incomplete: no wrong row was found, but not all could be checked.";
-                            default -> "Clean: no row is missing or doubled.";
+                            default -> "Clean: no row is missing or doubled." + unread(reports);
                         });
+    }
+
+    private static String unread(List<VerifyReport> reports) {
+        long rows = reports.stream()
+                .mapToLong(report -> report.reach().unreadRows())
+                .sum();
+        return rows == 0 ? "" : " Not read by a part yet, and so not checked to the end: %,d.".formatted(rows);
     }
 
     private static String result(List<VerifyReport> reports) {
@@ -108,20 +124,21 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
         }
     }
 
-    private Map<Fault, Remedy> remedies(VerifyReport report) {
-        String source = namesSource ? " --source " + report.source() : "";
-        Map<Fault, Remedy> remedies = new EnumMap<>(Fault.class);
-        // The findings are sorted by time, so each remedy reaches back to the first row of its kind.
-        report.findings()
-                .forEach(finding -> remedies.computeIfAbsent(
-                        finding.fault(),
-                        fault -> remedy(
-                                fault, finding.since().minusSeconds(1).truncatedTo(ChronoUnit.SECONDS), source)));
+    private Map<Group, Remedy> remedies(VerifyReport report) {
+        Map<Group, Remedy> remedies =
+                new TreeMap<>(Comparator.comparing(Group::fault).thenComparing(Group::subscription));
+        report.findings().stream()
+                .collect(Collectors.groupingBy(Group::of))
+                .forEach((group, findings) -> remedies.put(group, remedy(group, findings, report)));
         return remedies;
     }
 
-    private Remedy remedy(Fault fault, Instant first, String source) {
-        return switch (fault) {
+    /** @param findings sorted by time */
+    private Remedy remedy(Group group, List<Finding> findings, VerifyReport report) {
+        String source = namesSource ? " --source " + report.source() : "";
+        Instant first = findings.get(0).since().minusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
+        Instant end = findings.get(findings.size() - 1).since().plusSeconds(2).truncatedTo(ChronoUnit.SECONDS);
+        return switch (group.fault()) {
             case NOT_CAPTURED -> new Remedy("""
                     Stop the engines, publish the rows from the outbox, and start the engines again. This sends every row
                     since that time that the raw topic lacks, even if it was delivered before its raw record was deleted.""", "tailrace engine recover --from-table --since " + first + source);
@@ -131,9 +148,14 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
             case NOT_DISPATCHED, NO_DEAD_LETTER ->
                 new Remedy(
                         "Send the unfinished rows again. Each still takes effect once.", "tailrace reconcile" + source);
-            case SKIPPED -> new Remedy("""
-                    Send the events that have no inbox row. For an event of emit, which has no outbox row either, stop the
-                    executors and reset their group to the offset above instead; the inbox drops what was handled.""", "tailrace reconcile --since " + first + source);
+            case SKIPPED ->
+                new Remedy(
+                        """
+                    Send the subscription all its events of this time that have no inbox row, even those from before it had
+                    their pattern; --dry-run counts them. For an event of emit, which has no outbox row either, stop the
+                    executors and reset their group to the offset above instead; the inbox drops what was handled.""",
+                        "tailrace reconcile --subscription %s --since %s --until %s%s"
+                                .formatted(group.subscription(), first, end, source));
             case DOUBLED -> new Remedy("""
                     A copy cannot be taken back. Subscriptions drop it; tell other consumers to drop it by its ce_id. Keep the
                     brokers' logs, to find the cause. Then accept the copies:""", "tailrace verify " + window + source + " --accept doubled");
@@ -147,7 +169,7 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
     }
 
     private OutputRow json(VerifyReport report) {
-        Map<Fault, Remedy> remedies = remedies(report);
+        Map<Group, Remedy> remedies = remedies(report);
         return new OutputRow()
                 .with("source", report.source())
                 .with("since", report.window().since().toString())
@@ -174,7 +196,7 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                                         .with("evidence", each.evidence())
                                         .with(
                                                 "remedy",
-                                                Optional.ofNullable(remedies.get(each.fault()))
+                                                Optional.ofNullable(remedies.get(Group.of(each)))
                                                         .map(Remedy::command)))
                                 .toList())
                 .with("gaps", report.gaps().stream().map(VerifyReport.Gap::text).toList())

@@ -25,6 +25,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
@@ -156,9 +157,9 @@ public final class VerifyVerb extends Verb.WithOutput {
         } else if (accept != null) {
             accept(source, records, verifier.run(request), accept == Wrong.MISSING ? Verdict.MISSING : Verdict.DOUBLED);
         }
-        Optional<VerifyRecords.Alarm> alarm = readAlarm(records);
+        Optional<VerifyRecords.State> state = readState(records);
         VerifyReport report = verifier.run(request);
-        alarm.ifPresent(each -> settle(records, each, report));
+        state.ifPresent(each -> settle(records, each, report));
         return report;
     }
 
@@ -187,27 +188,39 @@ public final class VerifyVerb extends Verb.WithOutput {
         }
     }
 
-    private Optional<VerifyRecords.Alarm> readAlarm(VerifyRecords records) {
+    private Optional<VerifyRecords.State> readState(VerifyRecords records) {
         try {
-            return records.read().alarm();
+            return Optional.of(records.read());
         } catch (KafkaException e) {
             // The verification reads the same topic, and reports what is wrong with it.
             return Optional.empty();
         }
     }
 
-    private void settle(VerifyRecords records, VerifyRecords.Alarm alarm, VerifyReport report) {
+    private void settle(VerifyRecords records, VerifyRecords.State state, VerifyReport report) {
+        boolean acceptsUnjudged = accept == Wrong.MISSING;
         try {
-            if (records.endIfMended(alarm, report)) {
-                err().println("the rows that upkeep had found are no longer wrong; its alert ends with its next pass");
-            } else if (since.isAfter(alarm.since()) || until.isBefore(alarm.until())) {
-                err().println(ProgramName.substitute(
-                        "upkeep has found wrong rows that this window does not cover; run: tailrace verify --since "
-                                + alarm.since()));
-            }
+            state.alarm()
+                    .ifPresent(alarm -> tell(
+                            "upkeep has found wrong rows in " + String.join(" and ", new TreeSet<>(alarm.channels())),
+                            alarm.since(),
+                            records.endIfMended(alarm, report, acceptsUnjudged)));
+            state.backlog()
+                    .ifPresent(backlog -> tell(
+                            "upkeep has left out the rows of an outage",
+                            backlog.since(),
+                            records.endIfCovered(backlog, report, acceptsUnjudged)));
         } catch (KafkaException e) {
             err().println("upkeep's alert could not be ended: " + e.getMessage() + KafkaErrors.advice(e));
         }
+    }
+
+    private void tell(String cause, Instant from, boolean hasEnded) {
+        err().println(ProgramName.substitute(
+                hasEnded
+                        ? cause + "; this run ends its alert, with its next pass"
+                        : "%s; its alert stays until none of them is wrong, unread or unknown in: tailrace verify --since %s%nIf they can no longer be judged, add --accept missing"
+                                .formatted(cause, from)));
     }
 
     /** The options with which a remedy meets the same rows. An age would have moved on by then. */

@@ -108,10 +108,11 @@ public final class UpkeepMetrics {
         wrongRows.put(Verdict.DOUBLED, alarm.map(VerifyRecords.Alarm::doubled).orElse(0L));
     }
 
-    void recordVerification(VerifyReport report, Duration time) {
+    /** @param hasBacklog whether earlier rows were left out, so that no pass counts as complete */
+    void recordVerification(VerifyReport report, Duration time, boolean hasBacklog) {
         verifyTimer().record(time);
         unknownRows = (double) report.count(Verdict.UNKNOWN);
-        if (!report.hasPassingGap()) {
+        if (!report.hasPassingGap() && !hasBacklog) {
             verifiedNanos = System.nanoTime();
         }
     }

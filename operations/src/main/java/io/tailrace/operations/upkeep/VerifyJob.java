@@ -4,10 +4,12 @@ import io.tailrace.broker.KafkaErrors;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.verify.Finding;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.operations.verify.Verifier;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.verify.VerifyRecords.Alarm;
+import io.tailrace.operations.verify.VerifyRecords.Cursor;
 import io.tailrace.operations.verify.VerifyRecords.State;
 import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.operations.verify.VerifyRequest;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,12 +47,16 @@ final class VerifyJob {
     /** Soon after a start, so that a stored alarm is reported again. */
     private static final Duration FIRST_DELAY = Duration.ofMinutes(1);
 
+    /** A pass that comes this much later than planned follows a time in which no executor ran upkeep. */
+    private static final Duration MAX_LATENESS = Duration.ofMinutes(10);
+
     private static final long SCAN_BYTES = 32L << 20;
 
     /** Conditions that are logged when they begin. */
     private enum Condition {
         FAILING,
         SAMPLING,
+        BACKLOG,
         PARTLY_BLIND
     }
 
@@ -106,15 +113,21 @@ final class VerifyJob {
         State state = records.read();
         metrics.recordAlarm(state.alarm());
         Verifier verifier = new Verifier(config, clock, line -> LOG.debug("Verifying {}: {}", source, line));
-        Instant since = chooseStart(
-                verifier,
-                state.cursor().orElse(clock.instant().minus(config.verify().every())));
+        Instant start = clock.instant();
+        Cursor cursor =
+                state.cursor().orElse(new Cursor(start.minus(config.verify().every()), false));
+        Instant since = chooseStart(verifier, cursor.time());
+        Optional<TimeWindow> backlog = extend(state.backlog(), cursor, since);
         VerifyReport report = verifier.run(new VerifyRequest(
                 new TimeWindow(since, Instant.MAX), routes, Set.of(), VerifyRequest.DEFAULT_PATIENCE, SCAN_BYTES));
         Optional<Alarm> alarm = state.alarm();
         if (!report.findings().isEmpty()) {
-            Alarm found =
-                    new Alarm(since, clock.instant(), report.count(Verdict.MISSING), report.count(Verdict.DOUBLED));
+            Alarm found = new Alarm(
+                    since,
+                    clock.instant(),
+                    report.count(Verdict.MISSING),
+                    report.count(Verdict.DOUBLED),
+                    report.findings().stream().map(Finding::channel).collect(Collectors.toSet()));
             alarm = Optional.of(alarm.map(earlier -> earlier.plus(found)).orElse(found));
             LOG.error(
                     "Rows are missing or doubled; for the list and the remedies run tailrace verify --since {}: source={} {}",
@@ -123,11 +136,44 @@ final class VerifyJob {
                     report.summary());
         }
         metrics.recordAlarm(alarm);
-        // Rows that a part has yet to read, or that a gap hid, stay in the window.
-        Instant settled = report.hasPassingGap() ? since : report.settledUntil().minus(OVERLAP);
-        records.write(new State(Optional.of(settled.isAfter(since) ? settled : since), alarm));
-        metrics.recordVerification(report, Duration.ofNanos(System.nanoTime() - startNanos));
+        records.write(new State(Optional.of(nextCursor(since, start, report)), alarm, backlog));
+        metrics.recordVerification(report, Duration.ofNanos(System.nanoTime() - startNanos), backlog.isPresent());
         logGaps(report);
+    }
+
+    /** Rows that a part has yet to read, or that a gap hid, stay in the window. */
+    private static Cursor nextCursor(Instant since, Instant start, VerifyReport report) {
+        if (report.hasPassingGap()) {
+            return new Cursor(since, true);
+        }
+        // Under load the newest rows are always unread, which is no lag.
+        Duration fresh =
+                Collections.min(List.of(OVERLAP, Duration.between(since, start).dividedBy(2)));
+        return new Cursor(
+                Collections.max(List.of(since, report.settledUntil().minus(OVERLAP))),
+                report.settledUntil().isBefore(start.minus(fresh)));
+    }
+
+    /**
+     * Adds the rows that this pass leaves out, if an outage is the cause. Parts are likeliest to lose rows while they
+     * catch up, and no later pass would see that. The sampling of a busy, healthy system is no backlog.
+     */
+    private Optional<TimeWindow> extend(Optional<TimeWindow> stored, Cursor cursor, Instant since) {
+        Instant planned = cursor.time().plus(OVERLAP).plus(config.verify().every());
+        boolean followsOutage = cursor.isHeld() || clock.instant().isAfter(planned.plus(MAX_LATENESS));
+        Optional<TimeWindow> backlog = stored;
+        if (followsOutage && since.isAfter(cursor.time())) {
+            TimeWindow earlier = stored.orElse(new TimeWindow(cursor.time(), since));
+            backlog = Optional.of(new TimeWindow(earlier.since(), Collections.max(List.of(earlier.until(), since))));
+        }
+        if (begins(Condition.BACKLOG, backlog.isPresent())) {
+            LOG.warn(
+                    "Verification has left out rows, because a part was down or far behind. Once all have caught up,"
+                            + " run tailrace verify --since {}: source={}",
+                    backlog.orElseThrow().since(),
+                    source);
+        }
+        return backlog;
     }
 
     /** Returns the cursor, or a later time if the rows since then are too many. */

@@ -24,6 +24,8 @@ final class Destinations {
     private final List<String> subscriptions;
     private final RoutesConfig routes;
     private final Map<Event, Set<String>> routed = new HashMap<>();
+    private final Map<String, Long> recordedSince = new HashMap<>();
+    private final Set<String> named;
     private final Set<String> current = new HashSet<>();
     private final Set<String> all = new TreeSet<>();
 
@@ -31,13 +33,56 @@ final class Destinations {
         this.topics = config.topicNames();
         this.subscriptions = config.subscriptionNames();
         this.routes = request.routes();
-        request.alsoTopics().forEach(this::add);
+        this.named = request.alsoTopics();
+        named.forEach(this::add);
     }
 
     void add(String topic) {
         if (isAllowed(topic)) {
             all.add(topic);
         }
+    }
+
+    /** Adds a topic that a router has recorded as a destination at this time. */
+    void addRecorded(String topic, long time) {
+        recordedSince.putIfAbsent(topic, time);
+        add(topic);
+    }
+
+    /** Whether a router has recorded one of the event's destinations, or any if it has none. Older routers record none. */
+    boolean isRecorded(Fact event) {
+        return of(event).isEmpty()
+                ? !recordedSince.isEmpty()
+                : of(event).stream().anyMatch(recordedSince::containsKey);
+    }
+
+    /** Whether the operator has said where earlier routes led. */
+    boolean areFormerNamed() {
+        return !named.isEmpty();
+    }
+
+    /**
+     * Returns the topics to which an earlier route may have sent an event without leaving an audit record. There are
+     * none if today's route is audited, and its topics were in use before the event.
+     */
+    List<String> former(Fact event) {
+        Set<String> expected = of(event);
+        boolean isRouteKnown = isAudited(event)
+                && !expected.isEmpty()
+                && expected.stream()
+                        .allMatch(topic -> recordedSince.getOrDefault(topic, Long.MAX_VALUE) <= event.time());
+        return all.stream()
+                .filter(topic -> areFormerNamed() ? named.contains(topic) : !isRouteKnown)
+                .filter(topic -> !expected.contains(topic))
+                .toList();
+    }
+
+    boolean isAudited(Fact event) {
+        return RowName.event(event.name())
+                .name()
+                .flatMap(name -> rule(name, event.version()))
+                .map(RoutesConfig.Rule::audit)
+                .orElse(true);
     }
 
     /** Returns the topics to which the routes send an event, and remembers them. */
@@ -60,11 +105,15 @@ final class Destinations {
         return List.copyOf(all);
     }
 
-    private List<String> route(RowName name, int version) {
-        Optional<RoutesConfig.Rule> rule = RoutePattern.matching(name, version).stream()
+    private Optional<RoutesConfig.Rule> rule(RowName name, int version) {
+        return RoutePattern.matching(name, version).stream()
                 .flatMap(pattern ->
                         routes.rules().stream().filter(each -> each.pattern().equals(pattern)))
                 .findFirst();
+    }
+
+    private List<String> route(RowName name, int version) {
+        Optional<RoutesConfig.Rule> rule = rule(name, version);
         Optional<String> byDefault = Optional.of(topics.defaultDestination(name.context()))
                 .filter(any -> routes.byDefault() == RoutesConfig.Default.CONTEXT);
         return Stream.of(

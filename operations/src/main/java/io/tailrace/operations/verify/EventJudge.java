@@ -20,9 +20,16 @@ final class EventJudge {
 
     private static final String CHANNEL = Topics.EVENTS;
 
-    private static final Gap MOVED = new Gap(
+    static final Gap MOVED = new Gap(
             "the records of tables that were moved in from Debezium carry no row id, so they are followed only as far as the router",
             true);
+
+    private static final Gap UNDATED = new Gap(
+            "their insert times were not recorded, and their ids tell none, so they may have been captured before the window. Choose an earlier --since",
+            true);
+
+    private static final String NAME_FORMER =
+            ". Name the route's former topics with --also-topic, or its present one if it has not changed";
 
     private final Look look;
     private final TopicEvidence topics;
@@ -130,7 +137,7 @@ final class EventJudge {
                         || (fact.identity() == Fact.ANY && (isOnlyOne || fact.kind() == Kind.DEAD_LETTER))))) {
             return Outcome.of(CHANNEL, Verdict.DEAD);
         }
-        if (audits.isEmpty() && Fact.first(all, Kind.CLEARED).isPresent()) {
+        if (audits.isEmpty() && isCleared(all, identity, event.get(0).time())) {
             return Outcome.of(CHANNEL, Verdict.DISCARDED);
         }
         Optional<Fact> raw = event.stream().filter(Fact::isRaw).findFirst();
@@ -172,15 +179,41 @@ final class EventJudge {
         Set<String> expected = destinations.of(raw);
         Optional<Gap> gap = topics.blindSpot(CHANNEL)
                 .or(() -> Optional.of(MOVED).filter(any -> raw.kind() == Kind.RAW_MOVED))
-                .or(() -> firstGap(expected, raw.time()));
+                .or(() -> firstGap(expected, raw.time()))
+                .or(() -> look.isFirst() ? Optional.empty() : formerRouteGap(raw));
         String evidence = "the router has passed %s, but the event is not in %s, not waiting and not dead"
                 .formatted(raw.location(), expected.isEmpty() ? "any destination" : String.join(" or ", expected));
         return gap.map(each -> Outcome.unknown(CHANNEL, each, raw.time()))
                 .orElseGet(() -> Outcome.wrong(Finding.of(CHANNEL, raw, Fault.NOT_DELIVERED, evidence, 0), 0));
     }
 
+    /** Only the second look reads the topics of earlier routes. */
+    private Optional<Gap> formerRouteGap(Fact raw) {
+        boolean mayLeaveNoTrace = !destinations.isAudited(raw)
+                || destinations.of(raw).stream()
+                        .noneMatch(topic -> topics.coverageOf(topic).exists());
+        if (mayLeaveNoTrace && !destinations.isRecorded(raw) && !destinations.areFormerNamed()) {
+            return Optional.of(new Gap(
+                    "no router has recorded their destination, so the routers are older or have other routes than this file"
+                            + NAME_FORMER,
+                    true));
+        }
+        return firstGap(destinations.former(raw), raw.time())
+                .map(gap -> new Gap(
+                        "they have no audit record and may have followed an earlier route, but " + gap.text()
+                                + NAME_FORMER,
+                        gap.isLasting()));
+    }
+
+    /** The record of an older release names only the id, and stands for the events that had it by then. */
+    private static boolean isCleared(List<Fact> all, long identity, long time) {
+        return Fact.select(all, Kind.CLEARED).stream()
+                .anyMatch(cleared ->
+                        cleared.identity() == Fact.ANY ? time <= cleared.time() : cleared.identity() == identity);
+    }
+
     private Outcome judgeUncaptured(Fact row, List<Fact> all) {
-        if (Fact.first(all, Kind.CLEARED).isPresent()) {
+        if (isCleared(all, Fact.ANY, row.time())) {
             return Outcome.of(CHANNEL, Verdict.DISCARDED);
         }
         if (!hasEnginePassed) {
@@ -191,6 +224,8 @@ final class EventJudge {
                 + " has no record in %s, although the engine has read past it".formatted(rawTopic);
         return topics.blindSpot(CHANNEL)
                 .or(() -> topics.coverageOf(rawTopic).gapAt(row.time()))
+                // The first look has not waited for the engine.
+                .or(() -> Optional.of(UNDATED).filter(any -> row.committed() == Fact.UNDATED && !look.isFirst()))
                 .map(gap -> Outcome.unknown(CHANNEL, gap, row.time()))
                 .orElseGet(() -> Outcome.wrong(Finding.of(CHANNEL, row, Fault.NOT_CAPTURED, evidence, 0), 0));
     }

@@ -10,7 +10,7 @@ import java.util.UUID;
  * @param key the ordering key, if it is to be printed; otherwise empty
  * @param identity tells apart the events that share an id, and stays the same through replays; {@link #ANY} if unknown
  * @param time the timestamp of the record, or the insert time of the row
- * @param committed the row's {@code ce_time}
+ * @param committed the row's {@code ce_time}; {@link #UNDATED} for a table row whose insert time is only a guess
  * @param digest depends on the kind
  */
 record Fact(
@@ -30,6 +30,7 @@ record Fact(
         long digest) {
 
     static final long ANY = 0;
+    static final long UNDATED = Long.MAX_VALUE;
 
     enum Kind {
         /** A row of a table. The digest is its insert time in microseconds. */

@@ -97,6 +97,11 @@ final class HandlerJudge {
     }
 
     private Outcome judgeWithoutRow(String channel, Fact subject, List<Fact> facts, SubscriptionHistory subscription) {
+        // The database has lost the row that a discard had cancelled.
+        if (Fact.select(facts, Kind.CLEARED).stream()
+                .anyMatch(cleared -> cleared.channel().equals(channel))) {
+            return Outcome.of(channel, Verdict.DISCARDED);
+        }
         Optional<Gap> gap = topics.blindSpot(channel);
         if (gap.isPresent()) {
             return Outcome.unknown(channel, gap.get(), subject.time());
@@ -105,6 +110,10 @@ final class HandlerJudge {
         Optional<Fact> passed = facts.stream()
                 .filter(fact -> fact.isCopy() && offset(channel, fact) != null)
                 .findFirst();
+        // That can last for good, so such a row must not keep upkeep's window open.
+        if (passed.isEmpty() && !subscription.hasBegunToRead(subject.topic())) {
+            return Outcome.waiting(channel, "the subscription has not begun to read " + subject.topic());
+        }
         if (unread.isPresent() || passed.isEmpty()) {
             return Outcome.unread(channel, unread.orElse(subject), subject.time());
         }

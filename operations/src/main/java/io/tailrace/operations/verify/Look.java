@@ -28,11 +28,13 @@ final class Look implements AutoCloseable {
     private final long since;
     private final long until;
     private final @Nullable Set<UUID> suspects;
+    private final boolean hasInboxSuspects;
     private final Ledger ledger = Ledger.byId(Ledger.MEMORY_BYTES);
     private final Map<String, Integer> suffixVersions = new HashMap<>();
 
     /** @param suspects null for the first look */
-    Look(long since, long until, @Nullable Set<UUID> suspects) {
+    Look(long since, long until, @Nullable Set<UUID> suspects, boolean hasInboxSuspects) {
+        this.hasInboxSuspects = hasInboxSuspects;
         this.since = since;
         this.until = until;
         this.suspects = suspects;
@@ -52,6 +54,11 @@ final class Look implements AutoCloseable {
 
     long readFrom() {
         return since - (isFirst() ? FIRST_MARGIN : SECOND_MARGIN).toMillis();
+    }
+
+    /** A later copy of an event brings its inbox row into the window, which may have waited or been dead for long. */
+    long readInboxStateFrom() {
+        return hasInboxSuspects ? 0 : readFrom();
     }
 
     boolean contains(long time) {

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param verdict null for an event that is not the channel's concern, and is only mentioned
  * @param note completes "3 rows of billing …"; empty if there is nothing to say
  * @param version of the table row on which a finding rests, so that two looks can tell whether it has changed
- * @param unreadSince epoch milliseconds from which on a later verification must look again; {@link Long#MAX_VALUE} if
- *     all parts have read the row
+ * @param unjudgedSince the time of a row that is unread or unknown, in epoch milliseconds; otherwise {@link
+ *     Long#MAX_VALUE}
  */
 record Outcome(
         String channel,
@@ -19,7 +19,7 @@ record Outcome(
         @Nullable Gap gap,
         @Nullable Finding finding,
         long version,
-        long unreadSince) {
+        long unjudgedSince) {
 
     static Outcome of(String channel, Verdict verdict) {
         return noted(channel, verdict, "");
@@ -47,7 +47,7 @@ record Outcome(
     }
 
     static Outcome unknown(String channel, Gap gap, long since) {
-        return new Outcome(channel, Verdict.UNKNOWN, "", gap, null, 0, gap.isLasting() ? Long.MAX_VALUE : since);
+        return new Outcome(channel, Verdict.UNKNOWN, "", gap, null, 0, since);
     }
 
     static Outcome wrong(Finding finding, long version) {

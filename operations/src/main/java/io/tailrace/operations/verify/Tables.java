@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
@@ -52,7 +53,12 @@ final class Tables {
             coalesce((SELECT max(d.inserted_at) FROM %s d WHERE d.id = r.id AND d.occurred_at = r.occurred_at), r.occurred_at)""";
 
     private static final String ROWS = """
-            SELECT r.id, %s, r.ordering_key, %s, date_part('epoch', %s) FROM %s r WHERE\s""";
+            SELECT r.id, %s, r.ordering_key, %s, date_part('epoch', %s), %s FROM %s r WHERE\s""";
+
+    /** Whether a row is younger than the view, and so had its insert time recorded. A negative age has wrapped around. */
+    private static final String IS_DATED = """
+            age(r.xmin) <= (SELECT CASE WHEN age(t.xmin) < 0 THEN 2147483647 ELSE age(t.xmin) END FROM pg_type t
+                             WHERE t.oid = (SELECT reltype FROM pg_class WHERE oid = '%s'::regclass))""";
 
     private static final String SIZE = """
             SELECT coalesce(sum(pages), 0), coalesce(max(pages), 0), current_setting('block_size')::bigint
@@ -267,7 +273,7 @@ final class Tables {
         void visit(String condition) throws SQLException;
     }
 
-    /** Visits the table in ranges of pages. Of a larger table it takes the last pages, where most new rows are. */
+    /** Visits the table in ranges of pages. Of a larger table it takes the last pages, where new rows are until vacuum frees others. */
     private boolean scan(String table, long maxBytes, PageVisitor visitor) throws SQLException {
         Size size = size(table);
         long end = size.largestPartition();
@@ -282,19 +288,26 @@ final class Tables {
     }
 
     private String selectEvents() throws SQLException {
-        return ROWS.formatted("r.event_name", "r.event_version", inserted(), outbox);
+        String isDated = insertTimes()
+                .map(view -> IS_DATED.formatted(view.replace("'", "''")))
+                .orElse("false");
+        return ROWS.formatted("r.event_name", "r.event_version", inserted(), isDated, outbox);
     }
 
     private String selectCommands() {
-        return ROWS.formatted("r.command_name", "1", "r.created_at", commands);
+        return ROWS.formatted("r.command_name", "1", "r.created_at", "true", commands);
+    }
+
+    private String inserted() throws SQLException {
+        return insertTimes().map(INSERTED::formatted).orElse("r.occurred_at");
     }
 
     /** The schema of release 0.1.0 has no insert times. */
-    private String inserted() throws SQLException {
+    private Optional<String> insertTimes() throws SQLException {
         String view = config.source().tables().qualified("event_insert_time");
         boolean exists = query("SELECT to_regclass(?) IS NOT NULL", row -> row.getBoolean(1), view)
                 .get(0);
-        return exists ? INSERTED.formatted(view) : "r.occurred_at";
+        return exists ? Optional.of(view) : Optional.empty();
     }
 
     private static Fact toFact(ResultSet row, String channel, Look look) throws SQLException {
@@ -303,8 +316,14 @@ final class Tables {
         int version =
                 look.version(name, row.getObject(4) == null ? OptionalInt.empty() : OptionalInt.of(row.getInt(4)));
         long micros = Math.round(row.getDouble(5) * 1e6);
+        UUID id = row.getObject(1, UUID.class);
+        boolean isDated = row.getBoolean(6);
+        long idMillis = id.getMostSignificantBits() >>> 16;
+        boolean isOrdered = id.version() == 7 && idMillis >= FIRST_ID_MILLIS;
+        // The occurred_at of a row of release 0.1.0 can lie long after its insert, which its id then tells.
+        long time = !isDated && isOrdered ? Math.min(idMillis, micros / 1000) : micros / 1000;
         return new Fact(
-                row.getObject(1, UUID.class),
+                id,
                 Fact.Kind.ROW,
                 channel,
                 name,
@@ -314,8 +333,8 @@ final class Tables {
                 "",
                 -1,
                 -1,
-                micros / 1000,
-                micros / 1000,
+                time,
+                isDated || isOrdered ? time : Fact.UNDATED,
                 0,
                 micros);
     }

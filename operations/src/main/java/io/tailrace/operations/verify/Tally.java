@@ -1,5 +1,6 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Finding.Fault;
 import io.tailrace.operations.verify.VerifyReport.Gap;
@@ -7,6 +8,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +46,8 @@ final class Tally {
     private final Set<UUID> suspects = new HashSet<>();
     private final Set<Suspicion> suspicions = new HashSet<>();
     private final List<Finding> findings = new ArrayList<>();
+    private final Map<String, Long> unjudgedSince = new HashMap<>();
+    private long unreadRows;
     private long unreadSince = Long.MAX_VALUE;
     private boolean needsEngine;
 
@@ -62,6 +66,13 @@ final class Tally {
     /** Whether a suspect may merely be waiting for the engine. */
     boolean needsEngine() {
         return needsEngine;
+    }
+
+    /** Whether a suspect is an event of a subscription. */
+    boolean hasInboxSuspects() {
+        return suspicions.stream()
+                .anyMatch(each ->
+                        !each.channel().equals(Topics.EVENTS) && !each.channel().equals(Topics.COMMANDS));
     }
 
     /** @param accepted the {@link Finding#acceptance} of each finding about this id that an operator has accepted */
@@ -135,11 +146,27 @@ final class Tally {
         if (outcome.finding() != null) {
             findings.add(outcome.finding());
         }
-        unreadSince = Math.min(unreadSince, outcome.unreadSince());
+        if (outcome.unjudgedSince() != Long.MAX_VALUE) {
+            countUnjudged(outcome);
+        }
     }
 
-    /** @param end the time up to which rows were looked for */
-    VerifyReport report(String source, TimeWindow window, long end, long recordsRead) {
+    private void countUnjudged(Outcome outcome) {
+        Gap gap = outcome.gap();
+        if (outcome.verdict() == Verdict.WAITING) {
+            unreadRows++;
+        }
+        if (gap == null || !gap.isLasting()) {
+            unreadSince = Math.min(unreadSince, outcome.unjudgedSince());
+        }
+        // The rows of moved tables are always unknown, so none of them was found undelivered.
+        if (!EventJudge.MOVED.equals(gap)) {
+            unjudgedSince.merge(outcome.channel(), outcome.unjudgedSince(), Math::min);
+        }
+    }
+
+    /** @param start with {@code end}, the times between which rows were looked for */
+    VerifyReport report(String source, TimeWindow window, long start, long end, long recordsRead) {
         List<String> lines = new ArrayList<>();
         notes.forEach((note, rows) -> lines.add("%s of %s: %s".formatted(rows(rows), note.channel(), note.text())));
         lines.addAll(remarks);
@@ -147,6 +174,13 @@ final class Tally {
         gaps.forEach(
                 (gap, rows) -> counted.add(rows == 0 ? gap : new Gap(rows(rows) + ": " + gap.text(), gap.isLasting())));
         findings.sort(Comparator.comparing(Finding::since).thenComparing(Finding::id));
+        Map<String, Instant> judgedUntil = new HashMap<>();
+        for (String channel : counts.keySet()) {
+            // A subscription's rows are met only through the records of their events.
+            long events = channel.equals(Topics.COMMANDS) ? end : unjudgedSince.getOrDefault(Topics.EVENTS, end);
+            long own = unjudgedSince.getOrDefault(channel, end);
+            judgedUntil.put(channel, Instant.ofEpochMilli(Math.min(end, Math.min(events, own))));
+        }
         return new VerifyReport(
                 source,
                 window,
@@ -155,6 +189,7 @@ final class Tally {
                 counted,
                 lines,
                 Instant.ofEpochMilli(Math.min(end, unreadSince)),
+                new VerifyReport.Reach(Instant.ofEpochMilli(start), judgedUntil, unreadRows),
                 recordsRead);
     }
 

@@ -93,8 +93,8 @@ final class TopicEvidence {
 
         readRaw(rawEvents, Topics.EVENTS, routed);
         readRaw(topics.rawCommands(), Topics.COMMANDS, routed);
-        readStore(StoredRowPrefix.changelog(config.namespace()), this::waitingRow);
-        readStore(config.namespace().routerApplicationId() + "-due-changelog", this::scheduledCommand);
+        readStore(StoredRowPrefix.changelog(config.namespace()), look.readInboxStateFrom(), this::waitingRow);
+        readStore(config.namespace().routerApplicationId() + "-due-changelog", look.readFrom(), this::scheduledCommand);
         config.channels().forEach(this::readDeadLetters);
         config.channels().forEach(channel -> readUnread(topics.retry(channel), channel, routed));
         readUnread(topics.commands(), Topics.COMMANDS, finishedBy(Topics.COMMANDS));
@@ -182,9 +182,9 @@ final class TopicEvidence {
     }
 
     /** A tombstone names no row, so the changelog is first sorted by its own keys. */
-    private void readStore(String topic, Function<ConsumerRecord<byte[], byte[]>, Optional<Fact>> decoder) {
+    private void readStore(String topic, long from, Function<ConsumerRecord<byte[], byte[]>, Optional<Fact>> decoder) {
         try (Ledger changes = new Ledger(Fact::digest, Ledger.MEMORY_BYTES)) {
-            read(window(topic, false), config.channels(), record -> {
+            read(new Range(topic, from, Map.of(), false), config.channels(), record -> {
                 if (record.key() != null) {
                     Optional<Fact> stored = record.value() == null ? Optional.empty() : decoder.apply(record);
                     long key = UUID.nameUUIDFromBytes(record.key()).getMostSignificantBits() + record.partition();
@@ -205,8 +205,8 @@ final class TopicEvidence {
     private Optional<Fact> waitingRow(ConsumerRecord<byte[], byte[]> record) {
         String channel = StoredValues.changelogKey(record, LaneKey::read).channel();
         StoredRow row = StoredValues.changelogValue(record, StoredRow::read);
-        // A lane only awaits the reply for a dispatched row, and a stopped row leaves it only by its dead letter.
-        if (row.prefix().state() != RowState.WAITING) {
+        // A lane repeats a dispatch that gets no reply, but a stopped row leaves it only by its dead letter.
+        if (row.prefix().state() == RowState.STOPPED) {
             return Optional.empty();
         }
         Headers headers =
@@ -228,21 +228,13 @@ final class TopicEvidence {
     }
 
     private void readDeadLetters(String channel) {
-        read(window(topics.deadLetters(channel), false), List.of(channel), record -> {
+        long from = histories.containsKey(channel) ? look.readInboxStateFrom() : look.readFrom();
+        read(new Range(topics.deadLetters(channel), from, Map.of(), false), List.of(channel), record -> {
             Headers headers = KafkaHeaders.fromKafka(record.headers());
             if (record.value() != null) {
                 fact(Kind.DEAD_LETTER, channel, record, headers).ifPresent(look::add);
             } else if (record.key() != null) {
-                // A tombstone has its row id in the key. One of release 0.1.0 has no headers.
-                Headers named = headers.toBuilder()
-                        .put(
-                                HeaderName.CE_ID,
-                                DeadLetterIds.rowId(Bytes.of(record.key()).utf8()))
-                        .put(
-                                HeaderName.CE_SOURCE,
-                                headers.text(HeaderName.CE_SOURCE).orElse(ceSource))
-                        .build();
-                fact(Kind.TOMBSTONE, channel, record, named).ifPresent(look::add);
+                addEnd(Kind.TOMBSTONE, channel, Bytes.of(record.key()).utf8(), record);
             }
         });
     }
@@ -258,7 +250,7 @@ final class TopicEvidence {
         });
     }
 
-    /** The topic is compacted and small, and says since when subscriptions exist, so all of it is read. */
+    /** The topic is compacted, and says since when subscriptions exist, so all of it is read. */
     private void readOperations() {
         String accepted = VerifyRecords.acceptedPrefix(config);
         read(new Range(topics.operations(), 0, Map.of(), false), config.channels(), record -> {
@@ -268,15 +260,18 @@ final class TopicEvidence {
             String key = Bytes.of(record.key()).utf8();
             if (key.startsWith(accepted)) {
                 String[] parts = key.substring(accepted.length()).split("/", 2);
-                addNote(parts[0], Kind.ACCEPTED, parts[parts.length - 1], record);
+                OperatorDatabase.parseUuid(parts[0])
+                        .filter(id -> record.timestamp() >= look.readFrom())
+                        .ifPresent(id -> look.add(Fact.of(
+                                id, Kind.ACCEPTED, Topics.EVENTS, parts[parts.length - 1], record.timestamp())));
             } else if (key.startsWith(RecordedDestinations.PREFIX)) {
                 // An event without an audit record may have followed an earlier route. That is rare, so only suspects
                 // are sought there.
                 if (!look.isFirst()) {
-                    destinations.add(key.substring(RecordedDestinations.PREFIX.length()));
+                    destinations.addRecorded(key.substring(RecordedDestinations.PREFIX.length()), record.timestamp());
                 }
-            } else if (key.startsWith("cleared/" + Topics.EVENTS + "/")) {
-                addNote(DeadLetterIds.rowId(key.split("/", -1)[2]), Kind.CLEARED, "", record);
+            } else if (key.startsWith("cleared/")) {
+                addDiscard(key.split("/", -1), record);
             } else {
                 String value = Bytes.of(record.value()).utf8();
                 histories.values().forEach(history -> history.add(key, value, record.timestamp()));
@@ -284,11 +279,24 @@ final class TopicEvidence {
         });
     }
 
-    private void addNote(String rowId, Kind kind, String name, ConsumerRecord<byte[], byte[]> record) {
-        if (record.timestamp() >= look.readFrom()) {
-            OperatorDatabase.parseUuid(rowId)
-                    .ifPresent(id -> look.add(Fact.of(id, kind, Topics.EVENTS, name, record.timestamp())));
+    /** A subscription that was forgotten, and is added again under its name, starts anew. */
+    private void addDiscard(String[] key, ConsumerRecord<byte[], byte[]> record) {
+        if (key.length > 2
+                && record.timestamp() >= (histories.containsKey(key[1]) ? look.readInboxStateFrom() : look.readFrom())
+                && !Bytes.of(record.value()).utf8().split(" by=", 2)[0].contains("subscription forgotten")) {
+            addEnd(Kind.CLEARED, key[1], key[2], record);
         }
+    }
+
+    /** The end of a dead letter has the row id in its key. That of an older release has no headers. */
+    private void addEnd(Kind kind, String channel, String letterKey, ConsumerRecord<byte[], byte[]> record) {
+        Headers headers = KafkaHeaders.fromKafka(record.headers());
+        String source = headers.text(HeaderName.CE_SOURCE)
+                .filter(text -> !text.isEmpty())
+                .orElse(ceSource);
+        Headers named =
+                headers.with(HeaderName.CE_ID, DeadLetterIds.rowId(letterKey)).with(HeaderName.CE_SOURCE, source);
+        fact(kind, channel, record, named).ifPresent(look::add);
     }
 
     /** The audit feed only says where to look. It never proves a delivery. */

@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
 
@@ -70,11 +71,11 @@ public final class Verifier {
         long records = 0;
         long end = Math.min(now, until);
         try (WindowReader reader = new WindowReader(config.kafka(), request.patience(), clock, progress)) {
-            try (Look first = new Look(since, until, null)) {
+            try (Look first = new Look(since, until, null, false)) {
                 lookAtAll(first, request, reader, tally);
             }
             if (!tally.suspects().isEmpty()) {
-                try (Look second = new Look(since, until, tally.suspects())) {
+                try (Look second = new Look(since, until, tally.suspects(), tally.hasInboxSuspects())) {
                     lookAgain(second, request, reader, tally);
                 }
             }
@@ -85,24 +86,32 @@ public final class Verifier {
             tally.add(new Gap("the verification ended early, so its counts are incomplete: " + describe(e), false));
             end = since;
         }
-        return tally.report(config.source().name(), request.window(), end, records);
+        return tally.report(config.source().name(), request.window(), since, end, records);
     }
 
-    /** Returns the start of the longest window, within the given one, whose raw records are at most this many. */
+    /** Returns the start of the longest window, within the given one, in which no stage has more records than this. */
     public Instant shorten(Instant since, long maxRecords) {
-        List<String> raw =
-                List.of(config.topicNames().rawEvents(), config.topicNames().rawCommands());
         try (WindowReader reader = new WindowReader(config.kafka(), Duration.ZERO, clock, progress)) {
             long now = clock.millis();
             long length = now - since.toEpochMilli();
-            if (reader.countSince(raw, now - length) <= maxRecords) {
+            if (fits(reader, now - length, maxRecords)) {
                 return since;
             }
             do {
                 length = length * 3 / 4;
-            } while (length > 0 && reader.countSince(raw, now - length) > maxRecords);
+            } while (length > 0 && !fits(reader, now - length, maxRecords));
             return Instant.ofEpochMilli(now - length);
         }
+    }
+
+    /** A router that catches up, or a replay, writes many records while the raw topics get few. */
+    private boolean fits(WindowReader reader, long from, long maxRecords) {
+        Topics topics = config.topicNames();
+        return Stream.of(
+                        List.of(topics.rawEvents(), topics.rawCommands()),
+                        List.of(topics.auditFeed()),
+                        List.of(topics.retry(Topics.EVENTS)))
+                .allMatch(stage -> reader.countSince(stage, from) <= maxRecords);
     }
 
     private void lookAtAll(Look look, VerifyRequest request, WindowReader reader, Tally tally) {

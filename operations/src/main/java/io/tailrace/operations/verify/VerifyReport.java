@@ -25,7 +25,17 @@ public record VerifyReport(
         List<Gap> gaps,
         List<String> notes,
         Instant settledUntil,
+        Reach reach,
         long recordsRead) {
+
+    /**
+     * Which rows of the window were judged.
+     *
+     * @param since later than the window's start if older rows may have been purged
+     * @param judgedUntil by channel; no earlier row is unread or unknown, except those of moved tables
+     * @param unreadRows rows that a part has yet to read, and could still lose
+     */
+    public record Reach(Instant since, Map<String, Instant> judgedUntil, long unreadRows) {}
 
     /**
      * Something that could not be checked.

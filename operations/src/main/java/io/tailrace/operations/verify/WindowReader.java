@@ -110,12 +110,17 @@ final class WindowReader implements AutoCloseable {
         return offsets;
     }
 
-    /** Returns how many offsets were written to the topics since a time. */
+    /** Returns how many offsets were written to the topics since a time; 0 if they may not be read. */
     long countSince(List<String> topics, long from) {
-        List<TopicPartition> partitions = AdminCalls.listPartitions(
-                admin, AdminCalls.describeExisting(admin, topics).keySet());
-        Map<TopicPartition, Long> ends = AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest());
-        return distance(starts(ends, from), ends);
+        try {
+            List<TopicPartition> partitions = AdminCalls.listPartitions(
+                    admin, AdminCalls.describeExisting(admin, topics).keySet());
+            Map<TopicPartition, Long> ends = AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest());
+            return distance(starts(ends, from), ends);
+        } catch (AuthorizationException e) {
+            // Reading them reports that.
+            return 0;
+        }
     }
 
     /** Reads up to the high watermarks, and so waits for the transactions that are open now. */
