@@ -70,6 +70,8 @@ class DocumentedCommandsTest {
     @Test
     void everySqlExampleRuns(Stack stack) throws Exception {
         run(stack, "db migrate --grant-to shop_app --partition-outbox");
+        // The application's own table, as docs/run/moved-tables.md imagines it.
+        stack.execute("CREATE TABLE outbox (id bigint GENERATED ALWAYS AS IDENTITY, created_at timestamptz)");
         String publication = queryString(stack, "SELECT quote_ident(pubname) FROM pg_publication");
         String columns = queryString(
                 stack, "SELECT array_to_string(attnames, ',') FROM pg_publication_tables WHERE tablename = 'outbox'");

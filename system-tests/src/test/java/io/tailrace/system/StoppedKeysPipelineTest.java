@@ -54,6 +54,7 @@ class StoppedKeysPipelineTest {
         pipeline = TestPipeline.migrated(
                 stack,
                 settings -> settings.with("executor.on-dead-letter", "halt-key")
+                        .with("executor.on-missing-handler", "dead")
                         .with("executor.retry-by-name.note.on-dead-letter", "continue")
                         .route("shop.*")
                         .subscription(BillingHandler.BILLING, "shop.order")
