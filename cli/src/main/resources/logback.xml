@@ -14,6 +14,7 @@
   <!-- The embedded broker logs harmless warnings at its first start and while creating its internal topics. -->
   <logger name="kafka" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-ERROR}"/>
   <logger name="org.apache.kafka.controller" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-ERROR}"/>
+  <logger name="org.apache.kafka.server.DefaultAutoTopicCreationManager" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-ERROR}"/>
   <!-- Streams warns about settings that it passes to its own clients. The engine already logs Debezium's failures. -->
   <logger name="org.apache.kafka.streams.StreamsConfig" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-OFF}"/>
   <logger name="io.debezium" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-OFF}"/>
