@@ -28,9 +28,12 @@ class BrokerRestartsTest {
             .mapToObj(i -> new CommitHistory.Row("e" + i, "k" + i % 10))
             .toList();
 
-    /** The outages end before, at and after the timeouts of a commit, a send and a transaction. */
+    /**
+     * The outages end before, at and after the 20 s that a commit, a send and a transaction may take. The broker
+     * takes a few more seconds to start, and looks for expired transactions every 10 s.
+     */
     @ParameterizedTest
-    @ValueSource(ints = {0, 7, 9, 22})
+    @ValueSource(ints = {0, 9, 17, 19, 32})
     void everyRowArrivesOnceAndInOrder(int outageSeconds, Stack stack, @TempDir Path state) {
         List<String> namespaces = IntStream.range(0, ROUTERS)
                 .mapToObj(i -> stack.namespace() + "r" + i)
