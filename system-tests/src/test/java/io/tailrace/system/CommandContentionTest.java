@@ -232,33 +232,21 @@ class CommandContentionTest {
                 .isZero();
     }
 
-    /** The old executors have no handler for the new command name, but still receive its rows. */
+    /** The old executors lack the handler of a new command name. They pause it at first, and later forward its rows. */
     @Test
     @Tag("long")
     void partialRolloutKeepsOrderAndUsesNoAttempts() throws SQLException {
-        app.inTransaction(connection -> {
-            for (int n = 1; n <= 60; n++) {
-                TestApplication.insertCommand(connection, NEW_COMMAND, "release-" + n % 6, "{\"n\":" + n + "}");
-            }
-            return 60;
-        });
+        insertNewCommands(1, 30);
         await("the old release pauses the name")
                 .atMost(TIMEOUT)
                 .until(() ->
                         app.queryLong("SELECT count(*) FROM tailrace.pause WHERE name = '" + NEW_COMMAND + "'") == 1);
         try (CommandExecutor newer = startExecutor(Clock.systemUTC(), new EffectHandler(), new NewReleaseHandler())) {
-            await("the new release resumes the name and the old one pauses it again")
-                    .atMost(TIMEOUT)
-                    .until(() -> app.queryLong("SELECT max(turn) FROM " + TestApplication.COMMANDS
-                                    + " WHERE command_name = '" + NEW_COMMAND + "'")
-                            >= 3);
             await().atMost(TIMEOUT).until(() -> newer.health().isReady());
+            awaitNewCommands("the new release completes the rows beside the old one", 30);
+            insertNewCommands(31, 60);
             executors.forEach(CommandExecutor::close);
-            await("all commands are completed")
-                    .atMost(TIMEOUT)
-                    .until(() -> app.queryLong("SELECT count(*) FROM " + TestApplication.COMMANDS
-                                    + " WHERE command_name = '" + NEW_COMMAND + "' AND status = 'COMPLETED'")
-                            == 60);
+            awaitNewCommands("all commands are completed", 60);
         } finally {
             executors = List.of(
                     startExecutor(Clock.systemUTC(), new EffectHandler()),
@@ -276,6 +264,23 @@ class CommandContentionTest {
                         + NEW_COMMAND + "'"))
                 .as("attempts used while the handler was missing")
                 .isZero();
+    }
+
+    private static void insertNewCommands(int first, int last) throws SQLException {
+        app.inTransaction(connection -> {
+            for (int n = first; n <= last; n++) {
+                TestApplication.insertCommand(connection, NEW_COMMAND, "release-" + n % 6, "{\"n\":" + n + "}");
+            }
+            return last;
+        });
+    }
+
+    private static void awaitNewCommands(String description, int completed) {
+        await(description)
+                .atMost(TIMEOUT)
+                .until(() -> app.queryLong("SELECT count(*) FROM " + TestApplication.COMMANDS
+                                + " WHERE command_name = '" + NEW_COMMAND + "' AND status = 'COMPLETED'")
+                        == completed);
     }
 
     /** Runs {@link EffectHandler} under the name that only the new release handles. */
