@@ -4,6 +4,7 @@
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <filter class="io.tailrace.cli.output.RoutineRetryFilter"/>
+    <filter class="io.tailrace.cli.output.EmbeddedBrokerFilter"/>
     <encoder>
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %replace(%msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+', ' '}%n%replace(%replace(%rEx{12}){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]', ' '}){'(?m)^(?=\S)', ' '}</pattern>
     </encoder>

@@ -59,6 +59,22 @@ public final class EngineOperations {
         return findRefusals(false);
     }
 
+    /**
+     * Returns the first of {@link #refusalsWithoutDecoding}. A role that may not open a replication connection learns
+     * only of a refusal that an engine has recorded.
+     */
+    public Optional<String> firstRefusal() throws SQLException {
+        try {
+            return refusalsWithoutDecoding().stream().findFirst();
+        } catch (SQLException e) {
+            EngineTopics topics = new EngineTopics(config);
+            Optional<String> withPosition = topics.lastPosition(topics.ids())
+                    .map(last -> last.resourceIds().refusal())
+                    .filter(text -> !text.isEmpty());
+            return withPosition.isPresent() ? withPosition : source.storedRefusal();
+        }
+    }
+
     private List<String> findRefusals(boolean mayDecode) throws SQLException {
         // The source is read twice, because a running engine advances position and slot meanwhile. On a healthy source,
         // a slot read before the position is never ahead of it, and a WAL end read after it is never behind it.

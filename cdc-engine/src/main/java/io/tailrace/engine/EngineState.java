@@ -2,6 +2,7 @@ package io.tailrace.engine;
 
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.EngineConfig;
+import io.tailrace.engine.preflight.RecoveryAdvice;
 import io.tailrace.engine.publish.CaptureProgress;
 import java.time.Duration;
 import java.util.Objects;
@@ -106,8 +107,9 @@ final class EngineState {
         if (before.equals(after) || (before.state() == next && next == Health.State.STARTING)) {
             return;
         }
-        String suffix = next == Health.State.WAITING ? " (the engine keeps retrying)" : "";
-        String message = "Engine %s -> %s: slot=%s %s%s".formatted(before.state(), next, slot, detail, suffix);
+        String suffix = next == Health.State.WAITING ? " (the engine retries, unless its start checks refuse)" : "";
+        String message = "Engine %s -> %s: slot=%s %s%s"
+                .formatted(before.state(), next, slot, RecoveryAdvice.forLog(detail), suffix);
         // Kafka Connect provides SLF4J 1.7, which lacks atLevel.
         switch (level) {
             case ERROR -> LOG.error(message);

@@ -70,6 +70,9 @@ final class FailureMessages {
         while (root.getCause() != null && root.getCause() != root) {
             root = root.getCause();
         }
+        if (root instanceof StartRefused) {
+            return String.valueOf(root.getMessage());
+        }
         return "the replication stream has ended: " + ErrorDetails.truncate(root.toString(), MAX_MESSAGE_BYTES)
                 + KafkaErrors.advice(cause.get());
     }

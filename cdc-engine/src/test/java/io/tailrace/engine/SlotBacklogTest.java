@@ -179,7 +179,7 @@ class SlotBacklogTest {
 
         assertThat(String.join(
                         "\n", GapTest.recover(config, RecoveryMode.FROM_TABLE).notes()))
-                .contains("events of emit", "synchronous standby", "1 missing events have the same id");
+                .contains("events of emit", "synchronous standby", "is also that of 1 missing event.");
     }
 
     private static TailraceConfig config(Stack stack, int partitions, int maxMessageBytes) {

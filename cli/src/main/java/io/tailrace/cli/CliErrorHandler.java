@@ -3,6 +3,7 @@ package io.tailrace.cli;
 import com.fasterxml.jackson.core.JacksonException;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.StartRefused;
@@ -38,7 +39,7 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
             return printUsageError(commandLine, String.valueOf(error.getMessage()));
         }
         if (error instanceof StartRefused) {
-            err.println("Refused: " + error.getMessage());
+            err.println(ProgramName.inMessage("Refused: " + error.getMessage()));
             return ExitCodes.REFUSED;
         }
         if (error instanceof InvalidConfigException) {
@@ -50,7 +51,7 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
                 || error instanceof OperationFailedException
                 || error instanceof EmbeddedStartException
                 || error instanceof ProofAbortedException) {
-            err.println(error.getMessage() + KafkaErrors.advice(error));
+            err.println(ProgramName.inMessage(error.getMessage() + KafkaErrors.advice(error)));
             return ExitCodes.FAILED;
         }
         if (error instanceof KafkaException || error instanceof SQLException) {

@@ -71,6 +71,7 @@ class DevTest {
             dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             assertThat(dev.output())
                     .anyMatch(line -> line.contains("Every user of this machine"))
+                    .anyMatch(line -> line.contains("tailrace verify --config"))
                     .noneMatch(line -> line.contains("Handlers registered"));
 
             execute("DROP PUBLICATION " + config().slot());
@@ -81,6 +82,7 @@ class DevTest {
             assertThat(runVerb("dlq", "list").exitCode()).isZero();
             dev.terminate();
             assertThat(dev.awaitExit(TIMEOUT)).isEqualTo(ExitCodes.FAILED);
+            assertThat(dev.output()).noneMatch(line -> line.contains("NetworkClient that has already been closed"));
         }
     }
 

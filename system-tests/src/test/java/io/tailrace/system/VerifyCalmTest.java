@@ -11,6 +11,7 @@ import static io.tailrace.system.VerifiedPipeline.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.Health;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Verifier;
@@ -23,8 +24,10 @@ import java.time.Clock;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests that {@code verify} finds no wrong row where there is none, and says so where it cannot look. */
 @RealParts
@@ -94,6 +97,49 @@ class VerifyCalmTest {
         }
     }
 
+    /** The wait is longer than any test may take, so the verb returns only because it knows the refusal. */
+    @Test
+    @Tag("ci")
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    void namesMissingHandlerDeadLetterAndRefusalOfEngine(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            pipeline.startExecutor();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            UUID dead = pipeline.app.insertEvent("invalid", null, 1);
+            stack.execute("INSERT INTO tailrace.internal_command (command_name) VALUES ('shop.unhandled')");
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DEAD, 1L));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(
+                            () -> assertThat(pipeline.report().notes())
+                                    .containsExactlyInAnyOrder(
+                                            "1 row of events: dead. For the reason, see: tailrace dlq list --channel events",
+                                            "1 row of commands: waiting for a handler to be deployed. For the name, see: tailrace commands paused"));
+            assertThat(pipeline.parts.run("dlq list --channel events")).contains(dead.toString());
+            assertThat(pipeline.parts.run("commands paused")).contains("shop.unhandled");
+
+            stack.execute("""
+                    ALTER TABLE tailrace.outbox RENAME event_name TO other;
+                    INSERT INTO tailrace.outbox (other) VALUES ('sales.seen');
+                    ALTER TABLE tailrace.outbox RENAME other TO event_name""");
+            await().atMost(TIMEOUT)
+                    .until(() -> pipeline.parts.health(PipelineStage.ENGINE).state() == Health.State.FAILED);
+            assertThat(pipeline.parts.health(PipelineStage.ENGINE).detail()).startsWith("Capture has stopped at");
+            assertThat(pipeline.parts.run("verify --wait 3600", 3))
+                    .contains("1 row: the engine has not read all commits, and refuses to start. Capture has stopped")
+                    .contains("there is no column event_name");
+
+            // An operator's role need not have REPLICATION, which the engine's own check needs.
+            String role = "operator_" + stack.namespace();
+            stack.execute(
+                    "CREATE ROLE \"%s\" LOGIN".formatted(role),
+                    "GRANT USAGE ON SCHEMA tailrace TO \"%s\"".formatted(role),
+                    "GRANT SELECT ON ALL TABLES IN SCHEMA tailrace TO \"%s\"".formatted(role),
+                    "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO \"%s\"".formatted(role));
+            pipeline.parts.configure(settings -> settings.with("source.user", role));
+            assertThat(pipeline.parts.run("verify --wait 3600", 3)).contains("there is no column event_name");
+        }
+    }
+
     @Test
     @Tag("ci")
     void saysWhereItCannotLook(Stack stack) throws SQLException {
@@ -103,6 +149,7 @@ class VerifyCalmTest {
             stack.execute(
                     "INSERT INTO tailrace.outbox (id, event_name) VALUES (gen_random_uuid(), 'stock.counted')",
                     "INSERT INTO tailrace.outbox (id, event_name) VALUES ('f0000000-0000-4000-8000-000000000000', 'sales.seen')");
+            pipeline.app.insertCommand(null, "{}");
             pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L));
             pipeline.deleteRecords(compacted);
 
@@ -116,6 +163,7 @@ class VerifyCalmTest {
 
             assertThat(VerifiedPipeline.counts(report, Topics.EVENTS)).isEqualTo(Map.of(DELIVERED, 1L, UNKNOWN, 1L));
             assertThat(report.summary()).contains("1 row: topic " + compacted + " is compacted", "Add --scan");
+            assertThat(report.reach().hasAllCommands()).isFalse();
             assertThat(pipeline.parts.run("verify", 3)).contains("Could not look", "Incomplete");
         }
     }

@@ -55,7 +55,7 @@ class VerifyHistoryTest {
                 stack.execute("ALTER VIEW tailrace." + rename);
                 VerifyReport later = pipeline.report(start.plus(Duration.ofHours(2)), Duration.ofHours(3));
                 assertThat(counts(later, Topics.EVENTS)).isEqualTo(Map.of(UNKNOWN, 1L));
-                assertThat(later.summary()).contains("insert times were not recorded");
+                assertThat(later.summary()).contains("insert time was not recorded");
             }
 
             pipeline.parts.run("dlq discard " + reused);
@@ -68,7 +68,7 @@ class VerifyHistoryTest {
             pipeline.parts.stop(PipelineStage.ROUTER);
             String moved = stack.createTopic("events.moved", 1);
             pipeline.parts.configure(settings -> settings.route("sales.*", Map.of("audit", "false", "topic", moved)));
-            assertThat(pipeline.parts.run("verify", 3)).contains("3 rows: no router has recorded their destination");
+            assertThat(pipeline.parts.run("verify", 3)).contains("3 rows: no router has recorded the destination");
 
             new RecordedDestinations(pipeline.parts.config())
                     .write(Map.of(moved, new RecordedDestinations.Destination("id", 1, 1)));

@@ -313,7 +313,8 @@ public record PreflightCheck(
     }
 
     static Problem storedRefusal(String reason) {
-        return refusal("An earlier start was refused, and no recovery was run since. The reason was: " + reason);
+        return refusal(reason
+                + "\n  This refusal was recorded, and no recovery was run since. It stays even if its cause is gone.");
     }
 
     static Problem refusal(String text) {

@@ -45,6 +45,13 @@ public final class RecoveryAdvice {
                 + "\n  Accepting this gap keeps the slot, and skips only the rows that cannot be read.";
     }
 
+    /** Shortens a refusal for a log, in whose single line the table of choices cannot be read. */
+    public static String forLog(String refusal) {
+        return refusal.replace(
+                CHOICES,
+                " To recover: tailrace engine recover --from-table (tailrace engine check lists all choices).");
+    }
+
     static String alternative(String action) {
         return "\n    or " + action;
     }

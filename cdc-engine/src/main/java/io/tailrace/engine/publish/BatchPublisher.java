@@ -1,5 +1,6 @@
 package io.tailrace.engine.publish;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.engine.debezium.WalChange;
 import io.tailrace.engine.debezium.WalLocation;
@@ -199,7 +200,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
                     .withResourceIds(
                             before.resourceIds().withRefusal(RecoveryAdvice.forUnreadableRow(problem, row.lsn()))));
             commit();
-            throw new IllegalStateException(problem);
+            throw new StartRefused("capture has stopped, because " + problem);
         }
         pending.take(new MappedChange(row, ChangeType.OTHER, Optional.empty()));
         pending.lastCommitMicros = row.commitMicros();

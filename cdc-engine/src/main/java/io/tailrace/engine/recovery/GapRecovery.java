@@ -1,5 +1,6 @@
 package io.tailrace.engine.recovery;
 
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.RecordKind;
@@ -137,14 +138,14 @@ public final class GapRecovery {
                 source.clearRefusal();
                 LOG.warn(
                         "The gap between the database and Kafka was resolved by {}; the engine"
-                                + " can be started: slot={} gap={}..{} events={} commands={} position={}",
+                                + " can be started: slot={} gap={}..{} events={} commands={} epoch={}",
                         request.mode().text(),
                         config.slot(),
                         assessment.gapFrom(),
                         Lsn.format(outcome.gapTo()),
                         outcome.published().events(),
                         outcome.published().commands(),
-                        outcome.position().toJson());
+                        outcome.epoch());
                 return outcome.report();
             }
         }
@@ -182,8 +183,10 @@ public final class GapRecovery {
                 startLsn = slot.startLsn();
             }
             RecoveryReport.ComparisonSummary compared = summarize(scanner, comparison);
-            progress.accept("publishing %,d missing outbox rows and %,d missing command rows"
-                    .formatted(compared.events().missing(), compared.commands().missing()));
+            progress.accept("publishing %s and %s"
+                    .formatted(
+                            Plural.of(compared.events().missing(), "missing event"),
+                            Plural.of(compared.commands().missing(), "missing command")));
             RecoveryResult outcome = buildResult(assessment, scanner, startLsn, compared);
             MissingRowPublisher republisher = new MissingRowPublisher(
                     producer,
@@ -261,9 +264,9 @@ public final class GapRecovery {
             throws SQLException {
         long ambiguous = comparison.countMissingWithPublishedId();
         if (ambiguous > 0) {
-            warnings.add(("%,d missing events have the same id as a published record, and count as new events."
+            warnings.add(("the id of a published record is also that of %s. Each counts as a new event."
                             + " If release 0.1.0 stored one with a future occurred_at, it may be a duplicate with the same ce_id")
-                    .formatted(ambiguous));
+                    .formatted(Plural.of(ambiguous, "missing event")));
         }
         return new RecoveryReport.ComparisonSummary(
                 scanner.count(RecordKind.EVENT),

@@ -1,5 +1,6 @@
 package io.tailrace.engine.recovery;
 
+import io.tailrace.contract.Plural;
 import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.debezium.WalChange;
 import io.tailrace.engine.debezium.WalLocation;
@@ -31,7 +32,10 @@ final class MissingRowPublisher {
     private final Consumer<String> progress;
     private final List<CapturedRecord> chunk = new ArrayList<>();
     private long chunkBytes;
-    private long published;
+
+    /** Rows of the tables, without control messages. All are published once the chunk is committed. */
+    private long rowsAdded;
+
     private long reported;
 
     /** Numbers of published records. */
@@ -60,7 +64,10 @@ final class MissingRowPublisher {
     }
 
     private MissingRows.RowSink sink(ColumnLayout columns) {
-        return (xid, micros, values) -> add(WalChange.row(new WalLocation(0, xid, 0, micros), columns, values));
+        return (xid, micros, values) -> {
+            rowsAdded++;
+            add(WalChange.row(new WalLocation(0, xid, 0, micros), columns, values));
+        };
     }
 
     private void add(WalChange change) {
@@ -73,12 +80,11 @@ final class MissingRowPublisher {
 
     private void commit() {
         producer.commit(chunk);
-        published += chunk.size();
         chunk.clear();
         chunkBytes = 0;
-        if (reported == 0 || published - reported >= PROGRESS_INTERVAL_ROWS) {
-            reported = published;
-            progress.accept("published %,d rows".formatted(published));
+        if (rowsAdded - reported >= (reported == 0 ? 1 : PROGRESS_INTERVAL_ROWS)) {
+            reported = rowsAdded;
+            progress.accept("published " + Plural.of(rowsAdded, "row"));
         }
     }
 }

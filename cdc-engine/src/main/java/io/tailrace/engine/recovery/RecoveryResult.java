@@ -2,6 +2,7 @@ package io.tailrace.engine.recovery;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.contract.Plural;
 import io.tailrace.engine.position.Lsn;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightResult;
@@ -116,15 +117,15 @@ record RecoveryResult(
             addDeletedRowNotes(comparison, notes);
             if (comparison.events().older() > 0) {
                 notes.add(
-                        ("%,d events have no record, but are older than the raw topic's retained records. They were probably "
-                                        + "published and have expired, so they are skipped. To publish them, set an earlier time with --since")
-                                .formatted(comparison.events().older()));
+                        ("skipped: %s without a record, older than the raw topic's retained records. Such events were probably "
+                                        + "published and have expired. To publish them, set an earlier time with --since")
+                                .formatted(Plural.of(comparison.events().older(), "event")));
             }
             if (comparison.commands().inProgress() > 0) {
                 notes.add(
-                        ("%,d pending commands have no raw record, but have already reached an executor. They keep their order within their keys, "
+                        ("an executor has already received %s without a raw record. Such commands keep their order within their keys, "
                                         + "and the router is notified of them")
-                                .formatted(comparison.commands().inProgress()));
+                                .formatted(Plural.of(comparison.commands().inProgress(), "pending command")));
             }
         }
         if (keptAt != null && !keepsPosition()) {

@@ -220,6 +220,13 @@ public final class SourceDatabase {
         updateIfMigrated("refusal = ? WHERE slot = ? AND refusal IS NULL", reason, preflight.slotName());
     }
 
+    /** Needs no replication connection, unlike {@link #readState}. */
+    public Optional<String> storedRefusal() throws SQLException {
+        try (Connection connection = connections.openSql(applicationName)) {
+            return readOwner(connection).map(Owner::refusal).filter(text -> !text.isEmpty());
+        }
+    }
+
     /** Clears the stored refusal. Call it after the new position is committed. */
     public void clearRefusal() throws SQLException {
         updateIfMigrated("refusal = NULL WHERE refusal IS NOT NULL");

@@ -160,7 +160,8 @@ class PreflightCheckTest {
     void storedRefusalAppliesUntilRecovery() {
         WalPosition refused = POSITION.withResourceIds(IDS.withRefusal("it was restored from a backup"));
         assertThat(refusal(new StateBuilder(), Optional.of(refused)))
-                .contains("no recovery was run since", "it was restored from a backup");
+                .startsWith("it was restored from a backup")
+                .contains("no recovery was run since");
         assertThat(startPosition(new StateBuilder(), Optional.of(refused.withResourceIds(IDS))))
                 .isPresent();
     }

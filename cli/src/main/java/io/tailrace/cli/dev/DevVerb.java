@@ -90,7 +90,7 @@ public final class DevVerb extends Verb {
                     DevConfig.prepareDatabase(stack, config);
                     exitCode = service.run(shutdown, err, () -> printBanner(stack, config, data, console.url()));
                 } catch (StartRefused e) {
-                    err.println("Refused: " + e.getMessage());
+                    err.println(ProgramName.inMessage("Refused: " + e.getMessage()));
                     exitCode = ExitCodes.REFUSED;
                 }
                 if (exitCode != ExitCodes.OK) {
@@ -116,11 +116,11 @@ public final class DevVerb extends Verb {
     /** Keeps the servers running until shutdown, because the user needs them to repair a failed part. */
     private void keepServersRunning(GracefulShutdown shutdown, String psql, Path yaml) throws InterruptedException {
         err().printf("""
-                        The parts are stopped. PostgreSQL and Kafka keep running, so that you can correct this from another terminal:
+                        The parts are stopped. PostgreSQL and Kafka keep running, so that you can correct this from another terminal in this directory:
                           %s
-                          %s status --config '%s'
+                          %s
                         Then press Ctrl-C and start dev again.
-                        """, psql, ProgramName.get(), yaml);
+                        """, psql, commandLine("status", yaml));
         shutdown.awaitRequest();
     }
 
@@ -162,8 +162,9 @@ public final class DevVerb extends Verb {
                   %s -c "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('sales.order-placed', 'order-1', '{\\"total\\": 42}')"
                 See it arrive:
                   kcat -b %s -C -t %s.events.sales -o beginning -X isolation.level=read_committed -f '%%k %%s\\n'
-                Check the status:
-                  %s status --config '%s'
+                Check the status, and that no row is missing or doubled, from this directory:
+                  %s
+                  %s
 
                 Ctrl-C stops it.
                 """,
@@ -180,8 +181,12 @@ public final class DevVerb extends Verb {
                 psql,
                 kafka,
                 namespace,
-                ProgramName.get(),
-                data.resolve(DevConfig.FILE_NAME));
+                commandLine("status", data.resolve(DevConfig.FILE_NAME)),
+                commandLine("verify", data.resolve(DevConfig.FILE_NAME)));
+    }
+
+    private static String commandLine(String verb, Path yaml) {
+        return ProgramName.get() + " " + verb + (ConfigOption.isFoundByDefault(yaml) ? "" : " --config '" + yaml + "'");
     }
 
     private static String metricsAddress(HttpConfig http) {

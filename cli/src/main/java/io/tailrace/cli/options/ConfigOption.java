@@ -54,6 +54,17 @@ public class ConfigOption {
         return file;
     }
 
+    /** Whether a verb in this directory reads that file without {@code --config}, whichever terminal it runs in. */
+    public static boolean isFoundByDefault(Path file) {
+        String fromEnvironment = System.getenv(ENVIRONMENT_VARIABLE);
+        return (fromEnvironment == null || fromEnvironment.isEmpty())
+                && DEFAULT_PATHS.stream()
+                        .filter(Files::isRegularFile)
+                        .findFirst()
+                        .filter(found -> found.toAbsolutePath().equals(file))
+                        .isPresent();
+    }
+
     private static Path findDefault() {
         String fromEnvironment = System.getenv(ENVIRONMENT_VARIABLE);
         if (fromEnvironment != null && !fromEnvironment.isEmpty()) {

@@ -12,6 +12,10 @@ public final class ProgramName {
     /** Matches {@code tailrace} as a command, but not inside a path, file name or URL. */
     private static final Pattern COMMAND = Pattern.compile("(?<![\\w./-])tailrace (?=[a-z])");
 
+    /** A message may also name a role or schema {@code tailrace}, so only a verb makes it the command. */
+    private static final Pattern BEFORE_VERB = Pattern.compile(
+            "(?<![\\w./-])tailrace (?=(?:commands|config|db|dlq|engine|reconcile|status|subscriptions|topics|verify)\\b)");
+
     private ProgramName() {}
 
     public static String get() {
@@ -21,5 +25,10 @@ public final class ProgramName {
     /** Replaces the command {@code tailrace} in a help text with the invoked name. */
     public static String substitute(String text) {
         return COMMAND.matcher(text).replaceAll(Matcher.quoteReplacement(get() + " "));
+    }
+
+    /** Like {@link #substitute}, for the remedies in an error or a report. */
+    public static String inMessage(String text) {
+        return BEFORE_VERB.matcher(text).replaceAll(Matcher.quoteReplacement(get() + " "));
     }
 }

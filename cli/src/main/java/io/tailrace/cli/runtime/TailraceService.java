@@ -3,6 +3,7 @@ package io.tailrace.cli.runtime;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
@@ -94,7 +95,9 @@ public record TailraceService(
             Optional<Part> failed = running.firstFailed();
             if (failed.isPresent()) {
                 err.println("The %s has failed: %s"
-                        .formatted(failed.get().name(), failed.get().health().detail()));
+                        .formatted(
+                                failed.get().name(),
+                                ProgramName.inMessage(failed.get().health().detail())));
                 return ExitCodes.FAILED;
             }
             if (!wasReady && running.areReady()) {

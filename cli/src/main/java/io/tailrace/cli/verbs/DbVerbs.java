@@ -6,6 +6,7 @@ import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.SingleSourceOption;
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -85,7 +86,7 @@ public final class DbVerbs extends Verb.Group {
                         throw e;
                     }
                     // The databases are independent, so continue with the next one.
-                    err().println("Refused: " + prefix + e.getMessage());
+                    err().println(ProgramName.inMessage("Refused: " + prefix + e.getMessage()));
                     exitCode = ExitCodes.REFUSED;
                 }
             }
@@ -137,8 +138,9 @@ public final class DbVerbs extends Verb.Group {
                 return ExitCodes.OK; // No position is stored yet to compare with the slot.
             }
             List<String> refusals = engineRefusals(config, singleSource, err);
-            refusals.forEach(refusal ->
-                    err.println(prefix + "The schema is up to date, but the engine would refuse to start: " + refusal));
+            refusals.forEach(
+                    refusal -> err.println(prefix + "The schema is up to date, but the engine would refuse to start: "
+                            + ProgramName.inMessage(refusal)));
             return refusals.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
         }
     }

@@ -2,8 +2,10 @@ package io.tailrace.cli.verbs;
 
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.engine.recovery.RecoveryReport;
@@ -52,7 +54,7 @@ public final class EngineVerbs extends Verb.Group {
             } else if (refusals.isEmpty()) {
                 err().println("an engine would start");
             } else {
-                refusals.forEach(out()::println);
+                refusals.forEach(refusal -> out().println(ProgramName.inMessage(refusal)));
             }
             return refusals.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
         }
@@ -129,8 +131,7 @@ public final class EngineVerbs extends Verb.Group {
             try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
                 RecoveryReport report = new EngineOperations(loadedConfig)
                         .recover(request, Clock.systemUTC(), line -> err().println(line));
-                log.complete("published %s events and %s commands"
-                        .formatted(report.publishedEvents(), report.publishedCommands()));
+                log.complete(published(report));
                 printReport(output, report);
             }
             return ExitCodes.OK;
@@ -145,40 +146,53 @@ public final class EngineVerbs extends Verb.Group {
         OutputRow row =
                 new OutputRow().with("slot", report.slot()).with("gap", report.gapFrom() + " to " + report.gapTo());
         report.compared().ifPresent(comparison -> addComparison(row, comparison));
+        boolean publishes = report.request().mode() == RecoveryRequest.RecoveryMode.FROM_TABLE;
         if (report.request().dryRun()) {
             row.with("done", "nothing, this is a dry run");
         } else {
-            boolean published = report.request().mode() == RecoveryRequest.RecoveryMode.FROM_TABLE;
             row.with(
                     "done",
-                    published
-                            ? "published %,d events and %,d commands, and notified the router of %,d waiting commands"
-                                    .formatted(
-                                            report.publishedEvents(),
-                                            report.publishedCommands(),
-                                            report.publishedActions())
+                    publishes
+                            ? published(report)
                             : "nothing was published; the gap is recorded in the operations topic");
-            row.with("position", report.position()).with("next", "start the engines");
+            row.with("next", "start the engines");
         }
         output.printRow(row);
-        report.notes().forEach(note -> output.err().println("note: " + note));
+        report.notes().forEach(note -> output.err().println("note: " + ProgramName.inMessage(note)));
+        if (report.publishedActions() > 0) {
+            output.err()
+                    .println(
+                            "note: the router was also reminded of %s, in case it has missed a change. No command runs twice"
+                                    .formatted(Plural.of(report.publishedActions(), "waiting command")));
+        }
+    }
+
+    private static String published(RecoveryReport report) {
+        return "published %s and %s"
+                .formatted(
+                        Plural.of(report.publishedEvents(), "event"), Plural.of(report.publishedCommands(), "command"));
     }
 
     private static void addComparison(OutputRow row, RecoveryReport.ComparisonSummary comparison) {
         row.with(
                 "events",
-                "%,d rows, %,d records in the raw topic, %,d rows without a record"
-                        .formatted(
-                                comparison.events().inTable(),
-                                comparison.rawEvents(),
-                                comparison.events().missing()));
+                counts(
+                        "row",
+                        comparison.events().inTable(),
+                        comparison.rawEvents(),
+                        comparison.events().missing()));
         row.with(
                 "commands",
-                "%,d rows pending, %,d records in the raw topic, %,d pending rows without a record"
-                        .formatted(
-                                comparison.commands().pending(),
-                                comparison.rawCommands(),
-                                comparison.commands().missing()));
+                counts(
+                        "pending row",
+                        comparison.commands().pending(),
+                        comparison.rawCommands(),
+                        comparison.commands().missing()));
+    }
+
+    private static String counts(String noun, long rows, long records, long missing) {
+        return "%s, %s in the raw topic, %s without a record"
+                .formatted(Plural.of(rows, noun), Plural.of(records, "record"), Plural.of(missing, noun));
     }
 
     private static OutputRow json(RecoveryReport report) {

@@ -4,6 +4,7 @@ import io.tailrace.broker.ClientSettings;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.StartRefused;
@@ -58,8 +59,8 @@ public final class StatusVerb extends Verb.WithOutput {
         } else {
             output.printRow(row(report, engines));
             engines.forEach((name, engine) -> engine.refusals()
-                    .forEach(refusal ->
-                            err().println("The engine of source %s is refused: %s".formatted(name, refusal))));
+                    .forEach(refusal -> err().println("The engine of source %s is refused: %s"
+                            .formatted(name, ProgramName.inMessage(refusal)))));
             report.sources().forEach(this::printMissingHandlers);
             printUnstartedSubscriptions(loadedConfig, report);
             problems.forEach(problem -> err().println(problem));

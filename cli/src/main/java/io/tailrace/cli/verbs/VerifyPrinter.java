@@ -3,6 +3,7 @@ package io.tailrace.cli.verbs;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.operations.verify.Finding;
 import io.tailrace.operations.verify.Finding.Fault;
@@ -66,7 +67,7 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                         switch (result(reports)) {
                             case "wrong" -> "WRONG: %,d missing, %,d doubled.".formatted(missing, doubled);
                             case "incomplete" -> "Incomplete: no wrong row was found, but not all could be checked.";
-                            default -> "Clean: no row is missing or doubled." + unread(reports);
+                            default -> "Clean: no row is missing or doubled." + unread(reports) + unsearched(reports);
                         });
     }
 
@@ -74,7 +75,15 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
         long rows = reports.stream()
                 .mapToLong(report -> report.reach().unreadRows())
                 .sum();
-        return rows == 0 ? "" : " Not read by a part yet, and so not checked to the end: %,d.".formatted(rows);
+        return rows == 0
+                ? ""
+                : " Not read by a part yet, and so not checked to the end: %s.".formatted(Plural.of(rows, "row"));
+    }
+
+    private static String unsearched(List<VerifyReport> reports) {
+        return reports.stream().allMatch(report -> report.reach().hasAllCommands())
+                ? ""
+                : " Only part of the command table was searched; --scan reads it all.";
     }
 
     private static String result(List<VerifyReport> reports) {
@@ -120,7 +129,7 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
         if (!lines.isEmpty()) {
             output.out().println();
             output.out().println(title + (namesSource ? " (" + report.source() + "):" : ":"));
-            lines.forEach(line -> output.out().println("  " + ProgramName.substitute(SafeText.multiLine(line))));
+            lines.forEach(line -> output.out().println("  " + ProgramName.inMessage(SafeText.multiLine(line))));
         }
     }
 

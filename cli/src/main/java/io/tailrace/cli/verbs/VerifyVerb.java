@@ -10,6 +10,7 @@ import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.engine.EngineOperations;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.EventResender;
 import io.tailrace.operations.verify.Finding;
@@ -18,6 +19,7 @@ import io.tailrace.operations.verify.Verifier;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.operations.verify.VerifyRequest;
+import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -147,10 +149,14 @@ public final class VerifyVerb extends Verb.WithOutput {
     }
 
     private VerifyReport verify(TailraceConfig source, VerifyRequest request) {
-        Verifier verifier = new Verifier(source, Clock.systemUTC(), line -> {
-            err().println(line);
-            err().flush();
-        });
+        Verifier verifier = new Verifier(
+                source,
+                Clock.systemUTC(),
+                line -> {
+                    err().println(line);
+                    err().flush();
+                },
+                () -> engineRefusal(source));
         VerifyRecords records = new VerifyRecords(source);
         if (resend) {
             resend(source, () -> verifier.run(request));
@@ -161,6 +167,17 @@ public final class VerifyVerb extends Verb.WithOutput {
         VerifyReport report = verifier.run(request);
         state.ifPresent(each -> settle(records, each, report));
         return report;
+    }
+
+    /** It only shortens the wait and names the cause, so a verification goes on without it. */
+    private static Optional<String> engineRefusal(TailraceConfig source) {
+        try {
+            return new EngineOperations(source).firstRefusal();
+        } catch (StartRefused e) {
+            return Optional.ofNullable(e.getMessage());
+        } catch (SQLException | KafkaException e) {
+            return Optional.empty();
+        }
     }
 
     private void resend(TailraceConfig source, Supplier<VerifyReport> verification) {
@@ -218,7 +235,7 @@ public final class VerifyVerb extends Verb.WithOutput {
     private void tell(String cause, Instant from, boolean hasEnded) {
         err().println(ProgramName.substitute(
                 hasEnded
-                        ? cause + "; this run ends its alert, with its next pass"
+                        ? cause + "; this run has settled that, so the alert ends at upkeep's next pass"
                         : "%s; its alert stays until none of them is wrong, unread or unknown in: tailrace verify --since %s%nIf they can no longer be judged, add --accept missing"
                                 .formatted(cause, from)));
     }

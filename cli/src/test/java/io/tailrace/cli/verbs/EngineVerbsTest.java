@@ -77,7 +77,9 @@ class EngineVerbsTest {
         assertThat(dry.at("/position").isNull()).isTrue();
         CliResult recovered = runVerb(config, "engine", "recover", "--from-table", "--note", "a test");
         assertThat(recovered.exitCode()).isZero();
-        assertThat(recovered.out()).contains("published 1 events and 0 commands");
+        assertThat(recovered.out())
+                .contains("published 1 event and 0 commands", "1 row without a record")
+                .doesNotContain("systemId");
         assertThat(runVerb(config, "engine", "check").exitCode()).isZero();
         assertThat(runVerb(config, "db", "check").exitCode()).isZero();
         assertThat(runVerb(config, "status").out()).contains("not refused");

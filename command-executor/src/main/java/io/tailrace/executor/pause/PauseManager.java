@@ -382,8 +382,9 @@ public final class PauseManager implements AutoCloseable {
             PauseEntry previous = before.get(name);
             if (previous == null || previous.kind() != pause.kind()) {
                 LOG.info(
-                        "{} with this name are paused: name={} because={}",
+                        "{} with this name {}: name={} because={}",
                         logSubject,
+                        pause.kind() == PauseKind.MISSING ? "wait for a handler" : "are paused",
                         SafeText.of(name),
                         pause.kind());
             }

@@ -25,7 +25,7 @@ final class EventJudge {
             true);
 
     private static final Gap UNDATED = new Gap(
-            "their insert times were not recorded, and their ids tell none, so they may have been captured before the window. Choose an earlier --since",
+            "the insert time was not recorded, and the id tells none, so the capture may lie before the window. Choose an earlier --since",
             true);
 
     private static final String NAME_FORMER =
@@ -35,14 +35,16 @@ final class EventJudge {
     private final TopicEvidence topics;
     private final Destinations destinations;
     private final String rawTopic;
-    private final boolean hasEnginePassed;
 
-    EventJudge(Look look, TopicEvidence topics, Destinations destinations, String rawTopic, boolean hasEnginePassed) {
+    /** Present if the engine has not passed the rows. */
+    private final Optional<Gap> engineGap;
+
+    EventJudge(Look look, TopicEvidence topics, Destinations destinations, String rawTopic, Optional<Gap> engineGap) {
         this.look = look;
         this.topics = topics;
         this.destinations = destinations;
         this.rawTopic = rawTopic;
-        this.hasEnginePassed = hasEnginePassed;
+        this.engineGap = engineGap;
     }
 
     /** @param facts of the channel {@code events} */
@@ -129,13 +131,13 @@ final class EventJudge {
         }
         if (Fact.first(event, Kind.STORED).isPresent()) {
             return Outcome.waiting(
-                    CHANNEL, "the router holds them for their destination, a retry or an earlier row of their key");
+                    CHANNEL, "in the router for a destination, a retry or an earlier row of the same key");
         }
         long identity = event.get(0).identity();
         if (hasDeadLetter(all.stream()
                 .filter(fact -> fact.identity() == identity
                         || (fact.identity() == Fact.ANY && (isOnlyOne || fact.kind() == Kind.DEAD_LETTER))))) {
-            return Outcome.of(CHANNEL, Verdict.DEAD);
+            return Outcome.dead(CHANNEL);
         }
         if (audits.isEmpty() && isCleared(all, identity, event.get(0).time())) {
             return Outcome.of(CHANNEL, Verdict.DISCARDED);
@@ -194,13 +196,13 @@ final class EventJudge {
                         .noneMatch(topic -> topics.coverageOf(topic).exists());
         if (mayLeaveNoTrace && !destinations.isRecorded(raw) && !destinations.areFormerNamed()) {
             return Optional.of(new Gap(
-                    "no router has recorded their destination, so the routers are older or have other routes than this file"
+                    "no router has recorded the destination, so the routers are older or have other routes than this file"
                             + NAME_FORMER,
                     true));
         }
         return firstGap(destinations.former(raw), raw.time())
                 .map(gap -> new Gap(
-                        "they have no audit record and may have followed an earlier route, but " + gap.text()
+                        "there is no audit record, and an earlier route may have applied, but " + gap.text()
                                 + NAME_FORMER,
                         gap.isLasting()));
     }
@@ -216,8 +218,8 @@ final class EventJudge {
         if (isCleared(all, Fact.ANY, row.time())) {
             return Outcome.of(CHANNEL, Verdict.DISCARDED);
         }
-        if (!hasEnginePassed) {
-            return Outcome.beforeEngine(CHANNEL, row.time());
+        if (engineGap.isPresent()) {
+            return Outcome.beforeEngine(CHANNEL, engineGap.get(), row.time());
         }
         int rows = Fact.select(all, Kind.ROW).size();
         String evidence = (rows > 1 ? "one of " + rows + " outbox rows with this id" : "the outbox row")

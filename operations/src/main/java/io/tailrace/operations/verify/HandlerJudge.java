@@ -21,13 +21,15 @@ final class HandlerJudge {
     private final Look look;
     private final TopicEvidence topics;
     private final String rawCommands;
-    private final boolean hasEnginePassed;
 
-    HandlerJudge(Look look, TopicEvidence topics, String rawCommands, boolean hasEnginePassed) {
+    /** Present if the engine has not passed the rows. */
+    private final Optional<Gap> engineGap;
+
+    HandlerJudge(Look look, TopicEvidence topics, String rawCommands, Optional<Gap> engineGap) {
         this.look = look;
         this.topics = topics;
         this.rawCommands = rawCommands;
-        this.hasEnginePassed = hasEnginePassed;
+        this.engineGap = engineGap;
     }
 
     /** Returns the fact that puts the id into the window for this channel, if any. */
@@ -61,7 +63,7 @@ final class HandlerJudge {
                                 && unread.isEmpty()
                                 && Fact.first(own, Kind.DEAD_LETTER).isEmpty()
                         ? missing(channel, subject, row, Fault.NO_DEAD_LETTER, "is dead, but has no dead letter")
-                        : Outcome.of(channel, Verdict.DEAD);
+                        : Outcome.dead(channel);
             default -> judgePending(channel, subject, own, row, unread);
         };
     }
@@ -72,7 +74,7 @@ final class HandlerJudge {
             return Outcome.waiting(channel, row.waitsBecause());
         }
         if (Fact.first(own, Kind.STORED).isPresent()) {
-            return Outcome.waiting(channel, "the router holds them for their time or a retry");
+            return Outcome.waiting(channel, "in the router for the scheduled time or a retry");
         }
         if (unread.isPresent()) {
             return topics.blindSpot(channel)
@@ -80,8 +82,8 @@ final class HandlerJudge {
                     .orElseGet(() -> Outcome.unread(channel, unread.get(), subject.time()));
         }
         // An action on the row, such as a replay, also travels through the WAL.
-        if (!hasEnginePassed) {
-            return Outcome.beforeEngine(channel, subject.time());
+        if (engineGap.isPresent()) {
+            return Outcome.beforeEngine(channel, engineGap.get(), subject.time());
         }
         boolean isUncaptured = channel.equals(Topics.COMMANDS)
                 && !row.isPlaced()
@@ -112,18 +114,18 @@ final class HandlerJudge {
                 .findFirst();
         // That can last for good, so such a row must not keep upkeep's window open.
         if (passed.isEmpty() && !subscription.hasBegunToRead(subject.topic())) {
-            return Outcome.waiting(channel, "the subscription has not begun to read " + subject.topic());
+            return Outcome.waiting(channel, "until the subscription begins to read " + subject.topic());
         }
         if (unread.isPresent() || passed.isEmpty()) {
             return Outcome.unread(channel, unread.orElse(subject), subject.time());
         }
         return switch (subscription.dutyFor(passed.get())) {
             case PREDATES ->
-                Outcome.noted(
-                        channel, null, "not counted, because they are older than the subscription or its pattern");
+                Outcome.noted(channel, null, "older than the subscription or its pattern, and so not counted");
             case DEFERRED ->
                 Outcome.waiting(
-                        channel, "executors without their pattern have passed them, and one with it will go back");
+                        channel,
+                        "for an executor with the matching pattern to go back, because those without it have read on");
             case DISPUTED ->
                 Outcome.unknown(
                         channel,

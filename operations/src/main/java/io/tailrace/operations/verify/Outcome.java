@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The verdict on one row in one channel.
  *
  * @param verdict null for an event that is not the channel's concern, and is only mentioned
- * @param note completes "3 rows of billing …"; empty if there is nothing to say
+ * @param note completes both "1 row of billing: …" and "3 rows of billing: …"; empty if there is nothing to say
  * @param version of the table row on which a finding rests, so that two looks can tell whether it has changed
  * @param unjudgedSince the time of a row that is unread or unknown, in epoch milliseconds; otherwise {@link
  *     Long#MAX_VALUE}
@@ -29,8 +29,13 @@ record Outcome(
         return new Outcome(channel, verdict, note, null, null, 0, Long.MAX_VALUE);
     }
 
+    /** @param reason completes "waiting …" */
     static Outcome waiting(String channel, String reason) {
-        return noted(channel, Verdict.WAITING, "waiting because " + reason);
+        return noted(channel, Verdict.WAITING, "waiting " + reason);
+    }
+
+    static Outcome dead(String channel) {
+        return noted(channel, Verdict.DEAD, "dead. For the reason, see: tailrace dlq list --channel " + channel);
     }
 
     /** The row is in a record that its reader has not finished. */
@@ -39,10 +44,7 @@ record Outcome(
     }
 
     /** The row may still be on its way through the WAL. */
-    static Outcome beforeEngine(String channel, long since) {
-        Gap gap = new Gap(
-                "the engine has not read all commits, so the rows that wait for it cannot be judged yet. If it is down, see: tailrace engine check",
-                false);
+    static Outcome beforeEngine(String channel, Gap gap, long since) {
         return new Outcome(channel, Verdict.WAITING, "", gap, null, 0, since);
     }
 

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -67,22 +68,27 @@ final class Tables {
 
     /** The first reason that applies. The last condition uses the partial index on key and place. */
     private static final String STATES = """
+            WITH paused AS MATERIALIZED (SELECT name, kind FROM %5$s)
             SELECT r.%1$s, r.status, r.xmin::text::bigint, r.place IS NOT NULL, r.announced_at IS NOT NULL,
                    CASE WHEN r.status <> 'PENDING' THEN ''
-                        WHEN r.hold IS NOT NULL THEN 'their name is paused'
-                        WHEN r.claimed_until >= clock_timestamp() THEN 'an external handler is running them'
+                        WHEN r.hold IS NOT NULL THEN
+                             CASE (SELECT p.kind FROM paused p WHERE p.name = r.hold)
+                                  WHEN 'missing' THEN 'for a handler to be deployed'
+                                  WHEN 'broken' THEN 'for a circuit breaker to close'
+                                  ELSE 'for a pause to end' END || '. For the name, see: tailrace %6$s paused'
+                        WHEN r.claimed_until >= clock_timestamp() THEN 'for an external handler to finish'
                         WHEN %2$s
                         WHEN EXISTS (SELECT FROM %3$s h WHERE %4$s h.ordering_key = r.ordering_key AND h.place < r.place
                                         AND h.place IS NOT NULL AND h.status IN ('PENDING', 'DEAD')
                                         AND (h.status = 'PENDING' OR h.halts))
-                             THEN 'an earlier row of their key is not finished'
+                             THEN 'for an earlier row of the same key'
                         ELSE '' END
               FROM %3$s r WHERE r.%1$s = ANY (?)""";
 
-    private static final String NEVER_DUE = "greatest(r.run_at, r.not_before) = 'infinity' THEN 'they are never due'";
+    private static final String NEVER_DUE = "greatest(r.run_at, r.not_before) = 'infinity' THEN 'without a due time'";
 
     /** A rerun reopens rows some time before it sends them. The schema of release 0.1.0 lacks the column. */
-    private static final String REOPENED = "to_jsonb(r) ->> 'rerun' IS NOT NULL THEN 'a rerun has reopened them'";
+    private static final String REOPENED = "to_jsonb(r) ->> 'rerun' IS NOT NULL THEN 'to be handled again in a rerun'";
 
     /**
      * A command or inbox row.
@@ -90,7 +96,7 @@ final class Tables {
      * @param version changes with every update
      * @param isPlaced whether an executor has stamped it
      * @param isAnnounced whether Kafka has taken the request for its dead letter
-     * @param waitsBecause a reason that the table shows; empty if there is none
+     * @param waitsBecause a reason that the table shows, which completes "waiting …"; empty if there is none
      */
     record HandledRow(String status, long version, boolean isPlaced, boolean isAnnounced, String waitsBecause) {}
 
@@ -189,13 +195,16 @@ final class Tables {
     /** @param channel commands or a subscription */
     Map<UUID, HandledRow> states(String channel, Collection<UUID> ids) throws SQLException {
         // The name of a subscription has only letters, digits, '_' and '-'.
+        String pauses = "%s('%s')".formatted(config.source().tables().qualified("held_names"), channel);
         String sql = channel.equals(Topics.COMMANDS)
-                ? STATES.formatted("id", NEVER_DUE, commands, "")
+                ? STATES.formatted("id", NEVER_DUE, commands, "", pauses, "commands")
                 : STATES.formatted(
                                 "event_id",
                                 REOPENED,
                                 config.source().tables().qualified(TableNames.DELIVERY),
-                                "h.subscription = r.subscription AND h.source = r.source AND")
+                                "h.subscription = r.subscription AND h.source = r.source AND",
+                                pauses,
+                                "subscriptions")
                         + " AND r.subscription = '" + channel + "'";
         Map<UUID, HandledRow> states = new HashMap<>();
         queryByIds(
@@ -228,34 +237,47 @@ final class Tables {
         }
     }
 
-    /** Waits until the engine's slot confirms all that is committed now. Returns false after the timeout, or without a slot. */
-    boolean awaitEngine(Duration timeout) throws SQLException {
+    private record Slot(boolean hasPassed, boolean isActive) {}
+
+    /**
+     * Waits until the engine's slot confirms all that is committed now. Returns false after the timeout, without a slot,
+     * or if no engine streams and none can start.
+     */
+    boolean awaitEngine(Duration timeout, BooleanSupplier isRefused) throws SQLException {
         String lsn = query("SELECT pg_current_wal_insert_lsn()::text", row -> row.getString(1))
                 .get(0);
         long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
-            List<Boolean> slot = query(
-                    "SELECT confirmed_flush_lsn >= ?::pg_lsn FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
-                    row -> row.getBoolean(1),
-                    lsn,
-                    config.slot());
-            if (slot.isEmpty() || slot.get(0) || System.nanoTime() - deadline >= 0) {
-                return slot.contains(true);
+            Optional<Slot> slot = query(
+                            "SELECT confirmed_flush_lsn >= ?::pg_lsn, active FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
+                            row -> new Slot(row.getBoolean(1), row.getBoolean(2)),
+                            lsn,
+                            config.slot())
+                    .stream()
+                    .findFirst();
+            if (slot.filter(Slot::hasPassed).isPresent()) {
+                return true;
             }
-            progress.tick(() -> "waiting for the engine to read up to " + lsn);
+            Duration left = Duration.ofNanos(deadline - System.nanoTime());
+            boolean isStopped = slot.filter(Slot::isActive).isEmpty() && isRefused.getAsBoolean();
+            if (isStopped || slot.isEmpty() || left.isNegative()) {
+                return false;
+            }
+            progress.tick(() ->
+                    "waiting for the engine to read up to %s, at most %s s more".formatted(lsn, left.toSeconds()));
             LockSupport.parkNanos(SLOT_POLL_INTERVAL.toNanos());
         }
     }
 
     /** A recovery moves the slot before it publishes the rows. Only a running engine confirms a second, later position. */
-    boolean awaitEngineTwice(Duration patience) throws SQLException {
+    boolean awaitEngineTwice(Duration patience, BooleanSupplier isRefused) throws SQLException {
         Duration timeout = StandbyNames.slotTimeout(connection, config, patience);
-        if (!awaitEngine(timeout)) {
+        if (!awaitEngine(timeout, isRefused)) {
             return false;
         }
         // This writes a commit record.
         query("SELECT pg_current_xact_id()::text", row -> row.getString(1));
-        return awaitEngine(timeout);
+        return awaitEngine(timeout, isRefused);
     }
 
     private record Size(long pages, long largestPartition, long pageBytes) {

@@ -1,5 +1,6 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Finding.Fault;
@@ -50,6 +51,7 @@ final class Tally {
     private long unreadRows;
     private long unreadSince = Long.MAX_VALUE;
     private boolean needsEngine;
+    private boolean hasAllCommands = true;
 
     Tally(List<String> channels) {
         for (String channel : channels) {
@@ -99,6 +101,11 @@ final class Tally {
 
     void remark(String text) {
         remarks.add(text);
+    }
+
+    /** Records that only part of the command table was searched. */
+    void missesCommands() {
+        hasAllCommands = false;
     }
 
     private void suspect(Outcome outcome) {
@@ -168,7 +175,15 @@ final class Tally {
     /** @param start with {@code end}, the times between which rows were looked for */
     VerifyReport report(String source, TimeWindow window, long start, long end, long recordsRead) {
         List<String> lines = new ArrayList<>();
-        notes.forEach((note, rows) -> lines.add("%s of %s: %s".formatted(rows(rows), note.channel(), note.text())));
+        List<String> channels = List.copyOf(counts.keySet());
+        notes.entrySet().stream()
+                .sorted(Map.Entry.comparingByKey(Comparator.comparing((Note note) -> channels.indexOf(note.channel()))
+                        .thenComparing(Note::text)))
+                .forEach(each -> lines.add("%s of %s: %s"
+                        .formatted(
+                                rows(each.getValue()),
+                                each.getKey().channel(),
+                                each.getKey().text())));
         lines.addAll(remarks);
         List<Gap> counted = new ArrayList<>();
         gaps.forEach(
@@ -189,11 +204,11 @@ final class Tally {
                 counted,
                 lines,
                 Instant.ofEpochMilli(Math.min(end, unreadSince)),
-                new VerifyReport.Reach(Instant.ofEpochMilli(start), judgedUntil, unreadRows),
+                new VerifyReport.Reach(Instant.ofEpochMilli(start), judgedUntil, unreadRows, hasAllCommands),
                 recordsRead);
     }
 
     private static String rows(long count) {
-        return count == 1 ? "1 row" : "%,d rows".formatted(count);
+        return Plural.of(count, "row");
     }
 }

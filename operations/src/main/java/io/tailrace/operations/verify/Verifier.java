@@ -1,6 +1,7 @@
 package io.tailrace.operations.verify;
 
 import io.tailrace.broker.KafkaErrors;
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
@@ -17,10 +18,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
@@ -46,12 +49,24 @@ public final class Verifier {
     private final OperatorDatabase database;
     private final InstantSource clock;
     private final Progress progress;
+    private final Supplier<Optional<String>> engineRefusal;
+
+    /** Creates a verifier that knows no refusals, and so waits for any engine that is behind. */
+    public Verifier(TailraceConfig config, InstantSource clock, Consumer<String> progress) {
+        this(config, clock, progress, Optional::empty);
+    }
 
     /**
      * @param config restricted to one source
      * @param progress receives a line for each stage, and every two seconds within a long one
+     * @param engineRefusal returns why an engine cannot start; asked only if rows wait for it and none streams
      */
-    public Verifier(TailraceConfig config, InstantSource clock, Consumer<String> progress) {
+    public Verifier(
+            TailraceConfig config,
+            InstantSource clock,
+            Consumer<String> progress,
+            Supplier<Optional<String>> engineRefusal) {
+        this.engineRefusal = engineRefusal;
         this.config = config;
         this.database = new OperatorDatabase(config.source());
         this.clock = clock;
@@ -122,29 +137,30 @@ public final class Verifier {
                 tally.add(OTHER_IDS);
             }
             if (!tables.readCommands(look, request.scanBytes())) {
+                tally.missesCommands();
                 tally.remark(
                         "only the last %d MiB of the command table were searched for commands that the engine did not capture. Upkeep dispatches any others once they are 15 minutes overdue; --scan finds them now"
                                 .formatted(request.scanBytes() >> 20));
             }
             tables.movedTableProblems().forEach(problem -> tally.add(new Gap(problem, true)));
-            return tables.awaitEngine(SETTLE_TIME);
+            return tables.awaitEngine(SETTLE_TIME, () -> false);
         });
         // A row that the engine has not reached becomes a suspect. Only then is it worth waiting for the engine.
-        TopicEvidence topics = judge(look, reader, destinations, true, tally);
+        TopicEvidence topics = judge(look, reader, destinations, Optional.empty(), tally);
         topics.foreignRecords()
                 .forEach((topic, count) -> tally.remark(
-                        "%s has %,d records without a ce_id, which were not judged".formatted(topic, count)));
+                        "not judged, for lack of a ce_id: %s of %s".formatted(Plural.of(count, "record"), topic)));
     }
 
     private void lookAgain(Look look, VerifyRequest request, WindowReader reader, Tally tally) {
         Destinations destinations = new Destinations(config, request);
-        progress.stage("looking again at the ids that seem wrong: %,d"
-                .formatted(tally.suspects().size()));
+        progress.stage("taking a second look at " + Plural.of(tally.suspects().size(), "id"));
+        EngineRefusal refusal = new EngineRefusal(engineRefusal);
         boolean hasEnginePassed = withTables(tables -> {
             tables.readById(look, tally.suspects(), row -> addRow(row, look, destinations));
-            return !tally.needsEngine() || tables.awaitEngineTwice(request.patience());
+            return !tally.needsEngine() || tables.awaitEngineTwice(request.patience(), refusal::exists);
         });
-        judge(look, reader, destinations, hasEnginePassed, tally);
+        judge(look, reader, destinations, hasEnginePassed ? Optional.empty() : Optional.of(refusal.gap()), tally);
     }
 
     private static void addRow(Fact row, Look look, Destinations destinations) {
@@ -155,16 +171,16 @@ public final class Verifier {
     }
 
     private TopicEvidence judge(
-            Look look, WindowReader reader, Destinations destinations, boolean hasEnginePassed, Tally tally) {
+            Look look, WindowReader reader, Destinations destinations, Optional<Gap> engineGap, Tally tally) {
         progress.stage("reading the topics");
         TopicEvidence topics = new TopicEvidence(config, reader, look, destinations);
         topics.read();
         // A topic that cannot be read may hide a double, or rows that nothing else names.
         config.channels().forEach(channel -> topics.blindSpot(channel).ifPresent(tally::add));
         EventJudge events =
-                new EventJudge(look, topics, destinations, config.topicNames().rawEvents(), hasEnginePassed);
+                new EventJudge(look, topics, destinations, config.topicNames().rawEvents(), engineGap);
         HandlerJudge handlers =
-                new HandlerJudge(look, topics, config.topicNames().rawCommands(), hasEnginePassed);
+                new HandlerJudge(look, topics, config.topicNames().rawCommands(), engineGap);
         progress.stage("comparing");
         LongAdder judged = new LongAdder();
         return withTables(tables -> {
@@ -174,7 +190,7 @@ public final class Verifier {
                         .forEach((id, outcomes) ->
                                 tally.add(look, id, outcomes, accepted(byId.getOrDefault(id, List.of()))));
                 judged.add(byId.size());
-                progress.tick(() -> "%,d ids".formatted(judged.sum()));
+                progress.tick(() -> Plural.of(judged.sum(), "id"));
             });
             return topics;
         });

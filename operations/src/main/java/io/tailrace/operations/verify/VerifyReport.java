@@ -34,8 +34,9 @@ public record VerifyReport(
      * @param since later than the window's start if older rows may have been purged
      * @param judgedUntil by channel; no earlier row is unread or unknown, except those of moved tables
      * @param unreadRows rows that a part has yet to read, and could still lose
+     * @param hasAllCommands false if the command table was too large to be searched whole for uncaptured rows
      */
-    public record Reach(Instant since, Map<String, Instant> judgedUntil, long unreadRows) {}
+    public record Reach(Instant since, Map<String, Instant> judgedUntil, long unreadRows, boolean hasAllCommands) {}
 
     /**
      * Something that could not be checked.
