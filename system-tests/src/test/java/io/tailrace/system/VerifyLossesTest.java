@@ -190,4 +190,32 @@ class VerifyLossesTest {
             assertThat(pipeline.app.effects()).hasSize(4);
         }
     }
+
+    /** An executor that takes a pattern for new after a rollback starts its topic at the end in the same way. */
+    @Test
+    @Tag("ci")
+    void namesEventsThatSubscriptionSkippedAtStartOfNewTopic(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack,
+                settings -> settings.route("stock.*")
+                        .subscription(BILLING, "sales.*", "stock.*")
+                        .with("subscriptions.billing.from", "latest"))) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertEvent(SOLD, "order-1", 1);
+            pipeline.awaitRecords(pipeline.sales, 1);
+            pipeline.startExecutor();
+            pipeline.stopExecutor();
+
+            String stock = stack.createTopic("events.stock", 1);
+            UUID skipped = pipeline.app.insertEvent("stock.moved", "item-1", 1);
+            pipeline.awaitRecords(stock, 1);
+            pipeline.skip(pipeline.executorGroup(BILLING), stock);
+            pipeline.startExecutor();
+
+            pipeline.mend(pipeline.expectWrong("missing billing", List.of(skipped)));
+            await().atMost(TIMEOUT)
+                    .until(() -> !pipeline.app.effectsOf("item-1").isEmpty());
+            assertThat(pipeline.parts.run("verify")).contains("Clean");
+        }
+    }
 }

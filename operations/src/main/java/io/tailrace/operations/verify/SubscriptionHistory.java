@@ -36,6 +36,7 @@ final class SubscriptionHistory {
     private record Start(List<String> patterns, long time) {}
 
     private final SubscriptionConfig subscription;
+    private final String redeliveryTopic;
     private final String patternsPrefix;
     private final String begunPrefix;
     private final String sincePrefix;
@@ -46,7 +47,8 @@ final class SubscriptionHistory {
     private final Map<String, Long> begunByTopic = new HashMap<>();
     private List<String> latest;
 
-    SubscriptionHistory(SubscriptionConfig subscription, String source, String group) {
+    SubscriptionHistory(SubscriptionConfig subscription, String source, String group, String redeliveryTopic) {
+        this.redeliveryTopic = redeliveryTopic;
         this.sincePrefix = PatternHistory.prefix(subscription.name(), source);
         this.subscription = subscription;
         this.patternsPrefix = "patterns/" + group + "/";
@@ -96,13 +98,21 @@ final class SubscriptionHistory {
         if (!matches(latest, copy)) {
             return Duty.DISPUTED;
         }
-        boolean wasRead = subscription.from() == SubscriptionConfig.From.EARLIEST
-                || begunByTopic.getOrDefault(copy.topic(), 0L) <= copy.time();
-        if (!wasRead || !hadPattern(copy)) {
+        if (!hadBegun(copy) || !hadPattern(copy)) {
             return Duty.PREDATES;
         }
         String reader = readers.getOrDefault(new TopicPartition(copy.topic(), copy.partition()), "");
         return matches(patternsByDigest.getOrDefault(reader, latest), copy) ? Duty.OWED : Duty.DEFERRED;
+    }
+
+    /**
+     * A subscription begins with its redelivery topic. From then on it owes the events of its patterns, also those in a
+     * topic that it begins to read later.
+     */
+    private boolean hadBegun(Fact copy) {
+        return subscription.from() == SubscriptionConfig.From.EARLIEST
+                || begunByTopic.getOrDefault(copy.topic(), 0L) <= copy.time()
+                || begunByTopic.getOrDefault(redeliveryTopic, Long.MAX_VALUE) <= copy.time();
     }
 
     /** Executors up to release 0.2.0 do not record when a pattern began, so their starts must tell. */

@@ -80,7 +80,8 @@ final class TopicEvidence {
         config.subscriptions()
                 .forEach(each -> histories.put(
                         each.name(),
-                        new SubscriptionHistory(each, config.source().name(), group(each.name()))));
+                        new SubscriptionHistory(
+                                each, config.source().name(), group(each.name()), topics.redelivery(each.name()))));
     }
 
     void read() {

@@ -14,7 +14,7 @@ class SubscriptionHistoryTest {
     private static final String WIDE = "sales.*\nstock.*";
 
     private final SubscriptionHistory history = new SubscriptionHistory(
-            new SubscriptionConfig("billing", WIDE.lines().toList()), "shop", "group");
+            new SubscriptionConfig("billing", WIDE.lines().toList()), "shop", "group", "redelivery");
 
     @Test
     void owesOnlyEventsSinceTheirPatternWasAdded() {
