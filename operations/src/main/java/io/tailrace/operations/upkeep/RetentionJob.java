@@ -116,12 +116,13 @@ final class RetentionJob {
             Connection connection, ReadHorizon horizon, IndependentSteps steps, StoppableSleep sleeper) {
         RowPurger commands = RowPurger.ofCommands(tables, Optional.empty());
         steps.run(() -> purge(connection, commands, retention.done(), horizon, Set.of(), sleeper));
-        if (hasLostDeadLetters()) {
-            return;
-        }
         // A failure here must skip both tables: a dead letter that cannot be read may need any of their rows.
         Set<UUID> letters = deadLetterRowIds(config.subscriptionNames());
         letters.addAll(deadLetterRowIds(List.of(Topics.EVENTS)));
+        // After the read, so that it also covers a topic that was recreated meanwhile.
+        if (hasLostDeadLetters()) {
+            return;
+        }
         steps.run(() -> purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, sleeper));
         RowPurger events = RowPurger.ofEvents(tables, config.subscriptionNames());
         steps.run(() -> purge(connection, events, retention.done(), horizon, letters, sleeper));
@@ -133,11 +134,15 @@ final class RetentionJob {
                 .filter(channel -> !channel.equals(Topics.COMMANDS))
                 .map(config.topicNames()::deadLetters)
                 .toList();
-        List<String> lost = new TopicLosses(config)
-                .open(config.channels()).stream()
-                        .map(TopicLosses.Loss::topic)
-                        .filter(topics::contains)
-                        .toList();
+        TopicLosses losses = new TopicLosses(config);
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            // An executor may have recreated a topic while no router was running.
+            losses.observe(admin, topics);
+        }
+        List<String> lost = losses.open(config.channels()).stream()
+                .map(TopicLosses.Loss::topic)
+                .filter(topics::contains)
+                .toList();
         if (!lost.isEmpty()) {
             LOG.warn(
                     "Old events and inbox rows are not deleted until 'tailrace reconcile' has run, because their dead"

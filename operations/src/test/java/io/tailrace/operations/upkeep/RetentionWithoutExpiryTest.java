@@ -74,7 +74,7 @@ class RetentionWithoutExpiryTest {
             AdminCalls.await(admin.deleteTopics(topic).all());
             await().atMost(Duration.ofMinutes(1)).until(() -> !stack.topics().contains(letters.name()));
             new TopicProvisioner(admin, stack.bootstrapServers(), true).ensure(List.of(letters));
-            new TopicLosses(config).observe(admin, topic);
+            // As if an executor had created it, and no router had noticed yet.
         }
         UpkeepMetrics metrics = new UpkeepMetrics(new SimpleMeterRegistry(), "shop", config.channels(), () -> true);
 
