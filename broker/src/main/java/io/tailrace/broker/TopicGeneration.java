@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Counts how often a topic was deleted and recreated, which restarts its offsets at 0. The operations topic stores
- * {@code <generation> <topic id>} under {@code generation/<topic>}. Concurrent callers compute and write the same
- * value.
+ * {@code <generation> <topic id>} under {@code generation/<topic>}, followed by the predecessor's id if there is one.
+ * Concurrent callers compute and write the same value.
  *
  * @param number starts at 0
  */
@@ -42,11 +42,13 @@ public record TopicGeneration(int number, String topicId) {
     /** Returns the last stored generation of each topic. */
     static Map<String, TopicGeneration> stored(OperationsTopic operations) {
         Map<String, TopicGeneration> generations = new HashMap<>();
-        operations.read(PREFIX).forEach((topic, text) -> {
-            String[] fields = text.split(" ", -1);
-            generations.put(topic, new TopicGeneration(Integer.parseInt(fields[0]), fields[1]));
-        });
+        operations.read(PREFIX).forEach((topic, text) -> generations.put(topic, parse(text)));
         return generations;
+    }
+
+    private static TopicGeneration parse(String text) {
+        String[] fields = text.split(" ", -1);
+        return new TopicGeneration(Integer.parseInt(fields[0]), fields[1]);
     }
 
     /**
@@ -57,15 +59,18 @@ public record TopicGeneration(int number, String topicId) {
     static Map<String, TopicGeneration> update(
             Collection<String> topics, Admin admin, OperationsTopic operations, Consumer<String> onRecreated) {
         // Read before describing, so that an outdated id cannot replace a newer one.
-        Map<String, TopicGeneration> stored = stored(operations);
+        Map<String, String> stored = operations.read(PREFIX);
         Map<String, TopicGeneration> current = new HashMap<>();
         Map<String, String> changed = new HashMap<>();
         AdminCalls.describeExisting(admin, topics).forEach((topic, description) -> {
             String id = description.topicId().toString();
-            TopicGeneration generation = stored.get(topic);
-            if (generation == null || !generation.topicId().equals(id)) {
+            String text = stored.getOrDefault(topic, "");
+            TopicGeneration generation = text.isEmpty() ? null : parse(text);
+            // A broker whose metadata lag still reports the predecessor's id.
+            if (generation == null || !text.contains(" " + id)) {
+                String predecessor = generation == null ? "" : " " + generation.topicId();
                 generation = new TopicGeneration(generation == null ? 0 : generation.number() + 1, id);
-                changed.put(topic, generation.number() + " " + id);
+                changed.put(topic, generation.number() + " " + id + predecessor);
                 if (generation.number() > 0) {
                     LOG.warn(
                             "Topic was deleted and created again; records not yet read"

@@ -107,16 +107,21 @@ public final class TopicProvisioner {
     }
 
     /**
-     * Returns, for each existing topic that differs from its spec, the differences and the commands that fix them. Added
-     * partitions are accepted, because {@link KeyPartitions} keeps them empty.
+     * Returns, for each topic, the differences from its spec with the commands that fix them. Omits a topic that the
+     * answering broker does not know. Added partitions are accepted, because {@link KeyPartitions} keeps them empty.
      */
-    public Map<String, String> mismatches(Collection<TopicSpec> specs) {
+    public Map<String, List<String>> mismatches(Collection<TopicSpec> specs) {
         Map<String, TopicSpec.ActualTopic> found = describe(specs);
-        Map<String, String> messages = new HashMap<>();
+        Map<String, List<String>> messages = new HashMap<>();
         for (TopicSpec spec : specs) {
-            Optional.ofNullable(found.get(spec.name())).stream()
-                    .flatMap(actual -> spec.allowingMorePartitions().compare(actual, bootstrapServers).stream())
-                    .forEach(each -> messages.merge(spec.name(), each.message(), (one, other) -> one + "; " + other));
+            TopicSpec.ActualTopic actual = found.get(spec.name());
+            if (actual != null) {
+                messages.put(
+                        spec.name(),
+                        spec.allowingMorePartitions().compare(actual, bootstrapServers).stream()
+                                .map(TopicSpec.Mismatch::message)
+                                .toList());
+            }
         }
         return messages;
     }

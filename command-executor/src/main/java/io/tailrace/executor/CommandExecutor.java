@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.KafkaPropertiesValidator;
 import io.tailrace.broker.MarkerBugCheck;
+import io.tailrace.broker.MetadataLag;
 import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicCatalog;
 import io.tailrace.broker.TopicProvisioner;
@@ -209,7 +210,8 @@ public final class CommandExecutor implements Part {
         new PartitionCountCheck(admin, config)
                 .ensureTopics(provisioner, catalog.executorTopics(config.subscriptionNames()), List.of());
         MarkerBugCheck.logOnce(admin, config.kafka());
-        return commandTopics.prepare(admin, peers.clientIdSuffix()).standingBy(peers::standsBy);
+        return MetadataLag.outlast(() -> commandTopics.prepare(admin, peers.clientIdSuffix()))
+                .standingBy(peers::standsBy);
     }
 
     private synchronized void joinGroup(PeerDiscovery peers, ConsumerSpec consumerSpec) {

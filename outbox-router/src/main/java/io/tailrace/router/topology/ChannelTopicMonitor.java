@@ -157,11 +157,23 @@ public final class ChannelTopicMonitor {
         topicIds.keySet().removeAll(names);
         creationFailures.keySet().removeAll(names);
         try {
-            wrongSettings.putAll(provisioner.mismatches(changed));
+            Map<String, List<String>> mismatches = provisioner.mismatches(changed);
+            mismatches.forEach((topic, differences) -> {
+                if (!differences.isEmpty()) {
+                    wrongSettings.put(topic, String.join("; ", differences));
+                }
+            });
+            // A topic that the answering broker does not know yet is verified in the next check.
+            names.retainAll(mismatches.keySet());
             names.removeAll(wrongSettings.keySet());
             if (!names.isEmpty()) {
                 losses.observe(admin, names).forEach((topic, generation) -> {
-                    topicIds.put(topic, generation.topicId());
+                    // With another id, the settings may have been those of the topic's predecessor.
+                    if (generation
+                            .topicId()
+                            .equals(Objects.requireNonNull(found.get(topic)).topicId())) {
+                        topicIds.put(topic, generation.topicId());
+                    }
                     areLossesOutdated |= generation.number() > 0;
                 });
                 observed = null;

@@ -63,7 +63,8 @@ public final class DestinationRegistry implements AutoCloseable {
         }
         Change change = changes.merge(
                 topic, new Change(writable, System.nanoTime()), (old, any) -> new Change(writable, old.sinceNanos()));
-        // Until added partitions are recorded, the previous count stays in use.
+        // Events wait for added partitions too: another router may have moved their keys there already. If the record
+        // takes too long, the previous count stays in use.
         boolean hasGrown = known != null && known.topicId().equals(writable.topicId());
         if (!hasGrown) {
             recorded.remove(topic);
@@ -76,7 +77,7 @@ public final class DestinationRegistry implements AutoCloseable {
                 }
             });
         }
-        return hasGrown || failing || System.nanoTime() - change.sinceNanos() > MAX_WAIT.toNanos();
+        return failing || System.nanoTime() - change.sinceNanos() > MAX_WAIT.toNanos();
     }
 
     /**

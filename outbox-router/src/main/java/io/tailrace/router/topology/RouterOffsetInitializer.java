@@ -2,6 +2,7 @@ package io.tailrace.router.topology;
 
 import io.tailrace.broker.FailureKinds;
 import io.tailrace.broker.GroupOffsetInitializer;
+import io.tailrace.broker.MetadataLag;
 import io.tailrace.broker.OffsetJournal;
 import io.tailrace.broker.PartitionCountCheck;
 import io.tailrace.broker.TopicLosses;
@@ -68,6 +69,17 @@ public final class RouterOffsetInitializer {
      * @throws org.apache.kafka.common.KafkaException if the cluster is unreachable
      */
     public void ensureOffsets() {
+        if (hasStarted) {
+            ensureOffsetsOnce();
+            return;
+        }
+        MetadataLag.outlast(() -> {
+            ensureOffsetsOnce();
+            return true;
+        });
+    }
+
+    private void ensureOffsetsOnce() {
         journal.ensure(admin);
         GroupOffsetInitializer initializer = new GroupOffsetInitializer(admin, config, group);
         initializer.ensureOffsets(RouterTopology.inputTopics(topics));
