@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.client.Command;
@@ -36,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 @RealParts
 class EmbeddingTest {
@@ -68,6 +73,44 @@ class EmbeddingTest {
         }
         assertThat(handled).containsExactly(1, 2);
         assertThat(registry.isClosed()).isFalse();
+    }
+
+    /** An application has its own log configuration, so nothing filters what the libraries say about their settings. */
+    @Test
+    @Tag("ci")
+    void librariesDoNotWarnAboutTheirSettings(Stack stack, @TempDir Path state) throws Exception {
+        List<Logger> loggers =
+                List.of((Logger) LoggerFactory.getLogger("org.apache.kafka.streams.StreamsConfig"), (Logger)
+                        LoggerFactory.getLogger("io.debezium.snapshot"));
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        for (Logger logger : loggers) {
+            logger.setLevel(Level.WARN);
+            logger.addAppender(logged);
+        }
+        var handled = new CompletableFuture<Integer>();
+        Tailrace.Builder builder = Tailrace.builder(properties(stack, state))
+                .parts(PartType.values())
+                .handlers(Handlers.of(CommandHandler.of("count", Integer.class, (number, command) -> {
+                    handled.complete(number);
+                    return Result.success();
+                })));
+        migrate(stack, builder.config());
+        try (Connection connection = stack.connect();
+                Tailrace tailrace = builder.start()) {
+            connection.setAutoCommit(false);
+            tailrace.client()
+                    .commands()
+                    .schedule(connection, Command.of("count").json("1"));
+            connection.commit();
+            handled.get(2, TimeUnit.MINUTES);
+        } finally {
+            for (Logger logger : loggers) {
+                logger.setLevel(null);
+                logger.detachAppender(logged);
+            }
+        }
+        assertThat(logged.list).extracting(ILoggingEvent::getFormattedMessage).isEmpty();
     }
 
     @Test

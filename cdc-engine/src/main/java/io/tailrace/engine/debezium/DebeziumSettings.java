@@ -109,6 +109,12 @@ public final class DebeziumSettings {
         settings.setProperty("slot.max.retries", "0");
         // Rows that predate the slot are published only by a recovery.
         settings.setProperty("snapshot.mode", "no_data");
+        // These are the defaults. Unless they are named, Debezium warns that they were made for another connector
+        // class.
+        settings.setProperty("snapshot.query.mode", "custom");
+        settings.setProperty("snapshot.query.mode.custom.name", "select_all");
+        settings.setProperty("snapshot.locking.mode", "custom");
+        settings.setProperty("snapshot.locking.mode.custom.name", "none");
         settings.setProperty("schema.include.list", literalPattern(tables.schema()));
         settings.setProperty(
                 "table.include.list",

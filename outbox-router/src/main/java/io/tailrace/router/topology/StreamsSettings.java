@@ -59,6 +59,9 @@ final class StreamsSettings {
      */
     private static final int LINGER_MILLIS_IN_TRANSACTION = 100;
 
+    /** Kafka Streams warns unless this is on, even without global stores. As text, because the constant is deprecated. */
+    private static final String GLOBAL_HANDLER_CONFIG = "processing.exception.handler.global.enabled";
+
     private StreamsSettings() {}
 
     static Properties of(TailraceConfig config) {
@@ -79,6 +82,9 @@ final class StreamsSettings {
                 StreamsConfig.MAX_TASK_IDLE_MS_CONFIG, -1L));
         settings.putIfAbsent(StreamsConfig.NUM_STANDBY_REPLICAS_CONFIG, STANDBY_REPLICAS);
         settings.putIfAbsent(StreamsConfig.PROBING_REBALANCE_INTERVAL_MS_CONFIG, PROBING_INTERVAL_MILLIS);
+        settings.putIfAbsent(GLOBAL_HANDLER_CONFIG, true);
+        // The assignor builds its own configuration from the consumer's, and would warn at each rebalance.
+        settings.putIfAbsent(StreamsConfig.mainConsumerPrefix(GLOBAL_HANDLER_CONFIG), true);
         configureConsumer(settings, config);
         configureProducer(settings, config.topics().maxRequestBytes());
         settings.put(
