@@ -19,6 +19,8 @@ import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -28,10 +30,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests erasing secrets from finished rows. The test writes the {@code done} records that trigger it. */
@@ -194,6 +200,46 @@ class ScrubberTest {
         }
     }
 
+    /** A locked table costs each row its lock timeout, and a consumer that polls too late loses its partitions. */
+    @Test
+    @Tag("ci")
+    void lockedRowsAreRetriedInTurns(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack);
+                KafkaProducer<byte[], byte[]> router =
+                        new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
+            TailraceConfig config = withSecrets(shop);
+            stack.execute(
+                    "INSERT INTO tailrace.outbox (id, event_name, payload) SELECT lpad(n::text, 32, '0')::uuid,"
+                            + " 'sales.placed', '{\"card\":4711}' FROM generate_series(1, 300) n",
+                    "CREATE TABLE held AS SELECT id FROM tailrace.outbox",
+                    "CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
+                            + " IF NEW.id IN (TABLE public.held) THEN RAISE lock_not_available; END IF; RETURN NEW; END $$",
+                    "CREATE TRIGGER hold BEFORE UPDATE ON tailrace.outbox FOR EACH ROW EXECUTE FUNCTION hold()");
+            for (int n = 1; n <= 300; n++) {
+                UUID id = UUID.fromString("0-0-0-0-" + n);
+                sendDone(router, config, Topics.EVENTS, headers(id, "sales.placed", config.ceSource()));
+            }
+            router.flush();
+            List<AtomicInteger> failures = new CopyOnWriteArrayList<>();
+            try (HikariDataSource pool = ExecutorPool.open(config, Duration.ofSeconds(30));
+                    SecretScrubber scrubber = new SecretScrubber(
+                            config,
+                            countingRollbacks(pool, failures),
+                            new ExecutorMetrics(registry, "shop", "commands", 1),
+                            Clock.systemUTC())) {
+                scrubber.start();
+                shop.awaitUntil(
+                        () -> failures.stream().mapToInt(AtomicInteger::get).sum() > 900);
+                // Each row fails once, after the batch as a whole has failed.
+                assertThat(failures).extracting(AtomicInteger::get).allMatch(count -> count <= 201);
+
+                UUID last = UUID.fromString("0-0-0-0-300");
+                stack.execute("DELETE FROM held WHERE id = '" + last + "'");
+                shop.awaitUntil(() -> !hasSecret(stack, last));
+            }
+        }
+    }
+
     @Test
     void commandCompletesEvenIfScrubIsRejected(Stack stack) throws Exception {
         RedactConfig secrets = new RedactConfig(Map.of(), Map.of("*", List.of("n")), RedactConfig.Scrub.ON_DONE);
@@ -230,6 +276,24 @@ class ScrubberTest {
                     .ensure(new TopicCatalog(shop.config.topicNames(), shop.config.topics()).all(List.of()));
         }
         return shop.config.with(SECRETS);
+    }
+
+    /** Returns a view of the pool that adds a counter for each connection that it hands out. */
+    private static DataSource countingRollbacks(DataSource pool, List<AtomicInteger> counters) {
+        ClassLoader loader = ScrubberTest.class.getClassLoader();
+        return (DataSource) Proxy.newProxyInstance(loader, new Class<?>[] {DataSource.class}, (source, open, none) -> {
+            Connection connection = pool.getConnection();
+            AtomicInteger rollbacks = new AtomicInteger();
+            counters.add(rollbacks);
+            return Proxy.newProxyInstance(loader, new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                rollbacks.addAndGet(method.getName().equals("rollback") ? 1 : 0);
+                try {
+                    return method.invoke(connection, arguments);
+                } catch (InvocationTargetException e) {
+                    throw e.getTargetException();
+                }
+            });
+        });
     }
 
     private double refusals() {

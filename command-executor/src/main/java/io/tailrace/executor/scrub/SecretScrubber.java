@@ -51,7 +51,10 @@ public final class SecretScrubber implements AutoCloseable {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Every row of a poll may wait for a lock, and the total must stay below {@code max.poll.interval.ms}. */
+    /**
+     * Also the number of rows that are retried between two polls. Every row may wait 100 ms for a lock, and the total
+     * must stay below {@link KafkaTimeouts#MAX_POLL_INTERVAL}.
+     */
     private static final int MAX_POLL_RECORDS = 200;
 
     /** Consumption pauses while this many rows await a retry. */
@@ -166,7 +169,7 @@ public final class SecretScrubber implements AutoCloseable {
                 // The new owner of a revoked partition reads its requests again.
                 deferred.removeIf(request -> !consumer.assignment().contains(request.partition()));
                 if (!deferred.isEmpty() && clock.millis() - lastRetryMillis >= RetryLoop.BACKOFF.toMillis()) {
-                    deferred = new ArrayList<>(rows.scrub(pool, deferred));
+                    retryNext(deferred);
                     lastRetryMillis = clock.millis();
                 }
                 deferred.addAll(rows.scrub(pool, requests(records)));
@@ -186,6 +189,14 @@ public final class SecretScrubber implements AutoCloseable {
         } finally {
             consumer.close(CLOSE_TIMEOUT);
         }
+    }
+
+    /** Retries the first requests. Those that fail again go to the end, so that each gets its turn. */
+    private void retryNext(List<ScrubRequest> deferred) throws SQLException {
+        List<ScrubRequest> next = deferred.subList(0, Math.min(deferred.size(), MAX_POLL_RECORDS));
+        List<ScrubRequest> failed = rows.scrub(pool, next);
+        next.clear();
+        deferred.addAll(failed);
     }
 
     private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records) {
