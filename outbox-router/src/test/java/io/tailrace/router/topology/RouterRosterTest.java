@@ -21,6 +21,13 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.streams.processor.assignment.ProcessId;
 import org.apache.kafka.streams.processor.internals.assignment.StreamsAssignmentProtocolVersions;
 import org.apache.kafka.streams.processor.internals.assignment.SubscriptionInfo;
@@ -56,6 +63,34 @@ class RouterRosterTest {
             foreign.commitTransaction();
             assertThatThrownBy(deadRouter::commitTransaction).isInstanceOf(KafkaException.class);
             assertThatThrownBy(deadThread::commitTransaction).isInstanceOf(KafkaException.class);
+        }
+    }
+
+    /** Once a resource has an ACL, the test broker refuses every operation that is not listed. */
+    @Test
+    void documentedRightOnTransactionalIdsSuffices(Stack stack) throws Exception {
+        String group = stack.namespace() + ".router";
+        String dead = group + "-" + UUID.randomUUID() + "-1";
+        AclBinding write = new AclBinding(
+                new ResourcePattern(ResourceType.TRANSACTIONAL_ID, group + "-", PatternType.PREFIXED),
+                new AccessControlEntry("User:*", "*", AclOperation.WRITE, AclPermissionType.ALLOW));
+        try (Admin admin = stack.admin();
+                var deadRouter = writing(stack, stack.createTopic("any", 1), dead)) {
+            admin.createAcls(List.of(write)).all().get();
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() ->
+                            !admin.describeAcls(write.toFilter()).values().get().isEmpty());
+
+            await().atMost(Duration.ofSeconds(60)).until(() -> {
+                new RouterRoster(List.of(member(live, 1))).abortTransactionsOfOthers(admin, group);
+                return admin.describeTransactions(List.of(dead))
+                                .description(dead)
+                                .get()
+                                .state()
+                        != TransactionState.ONGOING;
+            });
+
+            assertThatThrownBy(deadRouter::commitTransaction).isInstanceOf(KafkaException.class);
         }
     }
 
