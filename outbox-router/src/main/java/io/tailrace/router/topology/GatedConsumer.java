@@ -8,13 +8,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.CloseOptions.GroupMembershipOperation;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.errors.StreamsException;
 import org.apache.kafka.streams.errors.TaskMigratedException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A stream thread's Kafka consumer, which returns no records while the router is paused for an outage.
@@ -25,10 +30,16 @@ import org.apache.kafka.streams.errors.TaskMigratedException;
  */
 final class GatedConsumer extends KafkaClients.ByteConsumer {
 
+    private static final Logger LOG = LoggerFactory.getLogger(GatedConsumer.class);
+
+    /** The stores close afterwards, so an unreachable broker must not use up the time of the stop. */
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(2);
+
     private final BooleanSupplier isGatePaused;
     private final Runnable beforeJoining;
     private final SubscriptionIntake subscriptions;
     private final CommitPacer commits;
+    private final GroupDeparture departure;
     /** The partitions that Kafka Streams has paused, independently of the gate. */
     private final Set<TopicPartition> pausedByStreams = new HashSet<>();
 
@@ -41,6 +52,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
     GatedConsumer(
             Map<String, Object> settings,
             BooleanSupplier isGatePaused,
+            BooleanSupplier isStopping,
             Runnable beforeJoining,
             RouterOffsetInitializer offsetInitializer,
             CommitPacer commits) {
@@ -49,6 +61,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         this.beforeJoining = beforeJoining;
         this.subscriptions = new SubscriptionIntake(this, offsetInitializer);
         this.commits = commits;
+        this.departure = new GroupDeparture(isStopping, this::leaveGroup);
     }
 
     @Override
@@ -65,7 +78,9 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             @Override
             public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
                 try {
-                    revokeOrLoseAll(listener, partitions);
+                    if (!departure.hasLeft()) {
+                        revokeOrLoseAll(listener, partitions);
+                    }
                 } finally {
                     forget(partitions);
                 }
@@ -74,7 +89,9 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             @Override
             public void onPartitionsLost(Collection<TopicPartition> partitions) {
                 try {
-                    listener.onPartitionsLost(partitions);
+                    if (!departure.hasLeft()) {
+                        listener.onPartitionsLost(partitions);
+                    }
                 } finally {
                     forget(partitions);
                 }
@@ -93,6 +110,16 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             streams.onPartitionsLost(partitions);
             // The thread must either rejoin, which resets its positions, or end.
             throw e instanceof TaskMigratedException ? e : new StreamsException("failed to hand over partitions", e);
+        }
+    }
+
+    /** A static member leaves only by closing. Kafka Streams closes the consumer again, which has no effect. */
+    private void leaveGroup() {
+        try {
+            close(CloseOptions.groupMembershipOperation(GroupMembershipOperation.LEAVE_GROUP)
+                    .withTimeout(LEAVE_TIMEOUT));
+        } catch (KafkaException e) {
+            LOG.info("Cannot leave the routers' group; the others take over when the session ends: {}", e.toString());
         }
     }
 
@@ -117,7 +144,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         }
         wasGatePaused = gatePaused;
         try {
-            return commits.poll(timeout, super::poll);
+            return departure.poll(() -> commits.poll(timeout, super::poll));
         } catch (InvalidOffsetException e) {
             if (!subscriptions.onInvalidOffset(e)) {
                 throw e;

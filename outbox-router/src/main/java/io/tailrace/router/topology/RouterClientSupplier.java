@@ -8,6 +8,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -32,6 +33,7 @@ import org.apache.kafka.streams.processor.internals.assignment.AssignorConfigura
  * Supplies Kafka Streams with the router's customized producers, consumers and admin client.
  *
  * @param gate pauses the consumers during outages
+ * @param isStopping true once the router is asked to stop
  * @param rejections receives the producers' send failures
  * @param destinations chooses the partitions of routed events
  * @param failureHandler delays a replacement thread before it joins the group
@@ -39,6 +41,7 @@ import org.apache.kafka.streams.processor.internals.assignment.AssignorConfigura
  */
 record RouterClientSupplier(
         IntakeGate gate,
+        BooleanSupplier isStopping,
         RejectionTracker rejections,
         DestinationRegistry destinations,
         StreamThreadFailureHandler failureHandler,
@@ -86,7 +89,8 @@ record RouterClientSupplier(
         int maxPollRecords = Integer.parseInt(String.valueOf(settings.get(ConsumerConfig.MAX_POLL_RECORDS_CONFIG))
                 .strip());
         CommitPacer commits = new CommitPacer(config.router().commitInterval(), maxPollRecords, System::nanoTime);
-        return new GatedConsumer(effective, gate::isPaused, failureHandler::beforeJoining, offsetInitializer, commits);
+        return new GatedConsumer(
+                effective, gate::isPaused, isStopping, failureHandler::beforeJoining, offsetInitializer, commits);
     }
 
     @Override

@@ -74,6 +74,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     @Override
     public void close() {
         CommitPacer.onClose();
+        GroupDeparture.onTaskClosing();
         TaskLaneMetrics taskMetrics = laneMetrics;
         if (taskMetrics != null) {
             dependencies.metrics().unregisterTask(taskMetrics);

@@ -43,6 +43,7 @@ public final class RunningTopology implements AutoCloseable {
     private final PeriodicTask journalCheck;
     private final Runnable saveOffsets;
     private final BiConsumer<State, String> healthListener;
+    private volatile boolean isStopping;
 
     /**
      * Starts the stream threads.
@@ -86,6 +87,7 @@ public final class RunningTopology implements AutoCloseable {
                     settings,
                     new RouterClientSupplier(
                             gate,
+                            () -> isStopping,
                             destinations.rejections(),
                             destinations.registry(),
                             failureHandler,
@@ -121,6 +123,7 @@ public final class RunningTopology implements AutoCloseable {
     public void close() {
         failureHandler.close();
         journalCheck.close();
+        isStopping = true;
         if (streams.close(CloseOptions.timeout(STOP_TIMEOUT)
                 .withGroupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP))) {
             saveOffsets.run();

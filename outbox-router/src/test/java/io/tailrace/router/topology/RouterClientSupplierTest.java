@@ -53,6 +53,7 @@ class RouterClientSupplierTest {
                 GatedConsumer consumer = new GatedConsumer(
                         ClientSettings.consumer(kafka),
                         gatePaused::get,
+                        () -> false,
                         () -> {},
                         new RouterOffsetInitializer(admin, config),
                         new CommitPacer(Duration.ofMillis(20), 500, System::nanoTime))) {
