@@ -15,7 +15,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -98,13 +97,8 @@ public final class AdminCalls {
     }
 
     public static Map<TopicPartition, OffsetAndMetadata> committedOffsets(Admin admin, String group) {
-        return committedOffsets(admin, group, new ListConsumerGroupOffsetsOptions());
-    }
-
-    static Map<TopicPartition, OffsetAndMetadata> committedOffsets(
-            Admin admin, String group, ListConsumerGroupOffsetsOptions options) {
-        var committed = new HashMap<>(
-                await(admin.listConsumerGroupOffsets(group, options).partitionsToOffsetAndMetadata()));
+        var committed =
+                new HashMap<>(await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata()));
         committed.values().removeIf(Objects::isNull);
         return committed;
     }

@@ -5,14 +5,16 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
@@ -82,12 +84,12 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         OffsetJournal journal = new OffsetJournal(config);
         // Read the journal position first, so that each commit is in the stable offsets or after that position.
         Optional<OffsetAndMetadata> position = isRouter() ? journal.lastStableOffset(admin) : Optional.empty();
-        var offsets =
-                AdminCalls.committedOffsets(admin, group, new ListConsumerGroupOffsetsOptions().requireStable(true));
+        var offsets = AdminCalls.committedOffsets(admin, group);
         if (offsets.isEmpty()) {
             return;
         }
         position.ifPresent(offset -> {
+            offsets.putAll(stableOffsets(offsets.keySet()));
             offsets.put(journal.partition(), offset);
             offsets.putAll(journal.outputEnds(admin));
         });
@@ -95,6 +97,24 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
                 new HashMap<>(Map.of(OFFSETS_KEY, format(admin, offsets), ACTIVE_KEY, Boolean.toString(active)));
         changed.entrySet().removeAll(stored.entrySet());
         new OperationsTopic(config).write(keyPrefix(), changed);
+    }
+
+    /**
+     * Waits for pending commits, whose journal entries may be visible already. Only a consumer does that: an admin client
+     * leaves such partitions out. Asks for one task at a time, since busy routers are rarely all between commits.
+     */
+    private Map<TopicPartition, OffsetAndMetadata> stableOffsets(Set<TopicPartition> partitions) {
+        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
+        settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
+        Map<TopicPartition, OffsetAndMetadata> stable = new HashMap<>();
+        try (var consumer = KafkaClients.consumer(settings)) {
+            partitions.stream()
+                    .collect(Collectors.groupingBy(TopicPartition::partition, Collectors.toSet()))
+                    .values()
+                    .forEach(ofTask -> stable.putAll(consumer.committed(ofTask)));
+        }
+        stable.values().removeIf(Objects::isNull);
+        return stable;
     }
 
     /** Discards the checkpoint, unless it is the only copy of the offsets. */

@@ -130,6 +130,34 @@ class OffsetCheckpointTest {
         assertThat(expireAndRestart()).isEqualTo(2);
     }
 
+    /** An admin client that asks for stable offsets leaves out those with a pending commit. */
+    @Test
+    void keepsPartitionWhoseCommitIsPendingDuringSave() {
+        startRouter();
+        commit();
+        TopicPartition other = new TopicPartition(stack.createTopic("other", 1), 0);
+        new GroupOffsetInitializer(admin, config, group).ensureOffsets(List.of(input.topic(), other.topic()));
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        settings.putAll(Map.of("transactional.id", group, "transaction.timeout.ms", 5_000));
+        Map<String, Object> member = ClientSettings.consumer(config.kafka());
+        member.put("group.id", group);
+        try (var producer = KafkaClients.producer(settings);
+                var consumer = KafkaClients.consumer(member)) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.sendOffsetsToTransaction(Map.of(input, new OffsetAndMetadata(2)), consumer.groupMetadata());
+            checkpoint().save(admin);
+        }
+
+        AdminCalls.await(admin.deleteConsumerGroups(List.of(group)).all());
+        checkpoint().restore(admin);
+
+        assertThat(AdminCalls.committedOffsets(admin, group))
+                .containsOnlyKeys(input, other)
+                .extractingByKey(input)
+                .returns(1L, OffsetAndMetadata::offset);
+    }
+
     @Test
     void restoresOffsetsThatWereResetBackwards() {
         startRouter();
