@@ -19,8 +19,9 @@
   <!-- Streams warns about settings that it passes to its own clients. The engine already logs Debezium's failures. -->
   <logger name="org.apache.kafka.streams.StreamsConfig" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-OFF}"/>
   <logger name="io.debezium" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-OFF}"/>
-  <!-- Kafka Streams' assignor logs under the name of its subclass. -->
+  <!-- Kafka Streams and its assignor log under the names of their subclasses. -->
   <logger name="io.tailrace.router.topology.RouterClientSupplier$OriginalCountStreamsAssignor" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-WARN}"/>
+  <logger name="io.tailrace.router.topology.RunningTopology$PausableStreams" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-WARN}"/>
   <root level="${TAILRACE_LIBRARIES_LOG_LEVEL:-WARN}">
     <appender-ref ref="STDERR"/>
   </root>
