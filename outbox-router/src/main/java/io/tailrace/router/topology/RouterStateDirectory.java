@@ -130,6 +130,37 @@ public final class RouterStateDirectory {
         }
     }
 
+    /**
+     * Deletes the stores of a router that did not stop cleanly, and marks the directory as in use. Such stores can hold
+     * uncommitted rows. Kafka Streams would delete each of them too, but only after its task is assigned, while its keys
+     * wait.
+     */
+    void discardAfterCrash(Runnable deleteStores) {
+        try {
+            if (Files.exists(inUseMarker())) {
+                LOG.info("The last router in {} did not stop cleanly; its stores are rebuilt from Kafka", directory);
+                deleteStores.run();
+                lastUsed.clear();
+            }
+            Files.writeString(inUseMarker(), "");
+        } catch (IOException error) {
+            throw unwritable(directory, error);
+        }
+    }
+
+    /** Lets the next start reuse the stores. */
+    void recordCleanStop() {
+        try {
+            Files.deleteIfExists(inUseMarker());
+        } catch (IOException error) {
+            LOG.info("Cannot delete {}, so the next start rebuilds the stores: {}", inUseMarker(), error.toString());
+        }
+    }
+
+    private Path inUseMarker() {
+        return directory.resolveSibling(directory.getFileName() + ".in-use");
+    }
+
     /** Returns a random id that is generated once and stored in the state directory. */
     static String directoryId(TailraceConfig config) {
         Path root = config.router().stateDirectory();

@@ -5,6 +5,7 @@ import io.tailrace.broker.CheckpointWriter;
 import io.tailrace.broker.OffsetCheckpoint;
 import io.tailrace.broker.PeriodicTask;
 import io.tailrace.contract.Health.State;
+import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.flow.RouterContext;
 import java.lang.reflect.Field;
@@ -40,6 +41,7 @@ public final class RunningTopology implements AutoCloseable {
 
     private final KafkaStreams streams;
     private final StreamThreadFailureHandler failureHandler;
+    private final RouterStateDirectory stateDirectory;
     private final PeriodicTask journalCheck;
     private final Runnable saveOffsets;
     private final BiConsumer<State, String> healthListener;
@@ -71,7 +73,7 @@ public final class RunningTopology implements AutoCloseable {
                 new RouterGroupMembership(admin, config)::removeMember,
                 healthListener,
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-        RouterStateDirectory stateDirectory = RouterStateDirectory.prepare(config);
+        this.stateDirectory = RouterStateDirectory.prepare(config);
         Properties settings = StreamsSettings.of(config);
         settings.put(
                 StreamsConfig.STATE_CLEANUP_DIR_MAX_AGE_MS_CONFIG,
@@ -102,6 +104,9 @@ public final class RunningTopology implements AutoCloseable {
         try {
             // Kafka Streams has locked the directory by now.
             operations.forEach(topic -> stateDirectory.bindTo(topic.topicId(), streams::cleanUp));
+            if (config.router().guarantee() == Guarantee.EXACTLY_ONCE) {
+                stateDirectory.discardAfterCrash(streams::cleanUp);
+            }
             streams.start();
         } catch (RuntimeException e) {
             streams.close(Duration.ZERO);
@@ -126,6 +131,7 @@ public final class RunningTopology implements AutoCloseable {
         isStopping = true;
         if (streams.close(CloseOptions.timeout(STOP_TIMEOUT)
                 .withGroupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP))) {
+            stateDirectory.recordCleanStop();
             saveOffsets.run();
         } else {
             LOG.warn("Router did not stop within {} s; its open transaction will be aborted", STOP_TIMEOUT.toSeconds());

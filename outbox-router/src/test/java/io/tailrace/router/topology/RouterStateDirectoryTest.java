@@ -36,6 +36,25 @@ class RouterStateDirectoryTest {
         assertThat(deletingStarts).containsExactly(2);
     }
 
+    @Test
+    void deletesStoresOnlyAfterCrash(@TempDir Path directory) {
+        RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.NONE, List.of());
+        List<Boolean> stopsCleanly = List.of(true, false, true, true);
+        List<Integer> deletingStarts = new ArrayList<>();
+
+        for (int i = 0; i < stopsCleanly.size(); i++) {
+            int start = i;
+            RouterStateDirectory state = RouterStateDirectory.prepare(
+                    RouterTestConfigs.of("shop", "unused:9092", 1, routes, RetryPolicy.EVENTS, directory));
+            state.discardAfterCrash(() -> deletingStarts.add(start));
+            if (stopsCleanly.get(start)) {
+                state.recordCleanStop();
+            }
+        }
+
+        assertThat(deletingStarts).containsExactly(2);
+    }
+
     /** Runs in a child JVM, because a JVM loads the library only once. */
     @Test
     void refusesStartIfNativeLibraryCannotBeUnpacked(@TempDir Path directory) {
