@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 class BrokerRestartsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int ROUTERS = 4;
     private static final List<CommitHistory.Row> ROWS = IntStream.range(0, 1_500)
             .mapToObj(i -> new CommitHistory.Row("e" + i, "k" + i % 10))

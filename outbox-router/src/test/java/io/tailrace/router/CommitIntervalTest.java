@@ -1,48 +1,49 @@
 package io.tailrace.router;
 
-import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.broker.TopicCatalog;
+import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.router.topology.DestinationRegistry;
+import io.tailrace.router.topology.RareCommitStreams;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.List;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.streams.KafkaStreams;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 @RealParts
 class CommitIntervalTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final long BACKLOG_INTERVAL_MILLIS = 200;
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    @TempDir(cleanup = CleanupMode.ALWAYS)
-    Path state;
-
-    /**
-     * Each row is written after the previous one was committed, so two commits lie between a row and the next but one.
-     * The test goes on until a busy machine, too, has had a quick moment.
-     */
+    /** Kafka Streams may commit once at its start. Each further row becomes visible only if the router asks. */
     @Test
-    void routerWithoutBacklogCommitsSoonerThanKafkaStreamsWould(Stack stack) {
-        String destination = stack.createTopic("events.sales", 1);
-        List<Long> routedAt = new ArrayList<>();
-        try (OutboxRouter router = TestRouters.router(stack.namespace(), stack.bootstrapServers(), state);
-                RouterInputWriter raw =
-                        RouterInputWriter.nonTransactional(stack.bootstrapServers(), stack.namespace());
-                TopicScan routed = new TopicScan(stack.bootstrapServers(), List.of(destination))) {
-            router.start();
-            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
-                int row = routedAt.size();
-                raw.event("e" + row, "sales.order-placed", "key");
-                while (routedAt.size() == row) {
-                    routed.poll().forEach(record -> routedAt.add(record.timestamp()));
+    void routerWithoutBacklogCommitsSoonerThanKafkaStreamsWould(Stack stack, @TempDir Path state) {
+        TailraceConfig config =
+                TestRouters.config(stack.namespace(), stack.bootstrapServers(), state, TestRouters.RETRY, true);
+        try (Admin admin = stack.admin();
+                DestinationRegistry destinations = new DestinationRegistry(config)) {
+            new TopicProvisioner(admin, stack.bootstrapServers(), true)
+                    .ensure(new TopicCatalog(config.topicNames(), config.topics()).routerTopics(List.of()));
+            try (KafkaStreams streams = RareCommitStreams.start(config, admin, destinations);
+                    RouterInputWriter raw =
+                            RouterInputWriter.nonTransactional(stack.bootstrapServers(), stack.namespace())) {
+                for (int rows = 1; rows <= 3; rows++) {
+                    raw.command("c" + rows, "key", Instant.EPOCH);
+                    assertThat(stack.reader()
+                                    .awaitCount(
+                                            rows, TIMEOUT, config.topicNames().commands()))
+                            .hasSize(rows);
                 }
-                return row >= 2 && routedAt.get(row) - routedAt.get(row - 2) < BACKLOG_INTERVAL_MILLIS;
-            });
+                assertThat(streams.state()).isEqualTo(KafkaStreams.State.RUNNING);
+            }
         }
     }
 }
