@@ -52,6 +52,19 @@ final class ExecutorFaults {
     /** A fault adds no rows to a backlog of this size, so that a busy machine finishes. */
     private static final int MAX_BACKLOG = 1_500;
 
+    /**
+     * Records each attempt that a suspect is charged before its run, and each that is taken back afterwards. The row's
+     * {@code last_error} would not do, because a later run can overwrite it.
+     */
+    private static final String RECORD_CRASHES = """
+            CREATE TABLE proof_crash (id uuid NOT NULL, change int NOT NULL);
+            CREATE FUNCTION proof_record_crash() RETURNS trigger LANGUAGE plpgsql AS $$
+                BEGIN INSERT INTO public.proof_crash VALUES (NEW.id, NEW.attempts - OLD.attempts); RETURN NULL; END $$;
+            CREATE TRIGGER proof_record_crash AFTER UPDATE ON tailrace.internal_command FOR EACH ROW
+                WHEN (NEW.attempts > OLD.attempts AND NEW.last_error LIKE 'WorkerDied%'
+                   OR NEW.attempts < OLD.attempts AND OLD.last_error LIKE 'WorkerDied%' AND OLD.status = 'PENDING')
+                EXECUTE FUNCTION proof_record_crash()""";
+
     private final Testbed testbed;
     private final WriterPool writers;
     private final boolean control;
@@ -64,12 +77,13 @@ final class ExecutorFaults {
     private int faultsInSharedTransactions;
 
     /** Starts both executors and waits until they run. */
-    ExecutorFaults(Testbed testbed, WriterPool writers, KillSettings settings) {
+    ExecutorFaults(Testbed testbed, WriterPool writers, KillSettings settings) throws SQLException {
         this.testbed = testbed;
         this.writers = writers;
         this.control = settings.isControl();
         this.random = new Random(settings.seed());
         this.deck = KillPointDeck.of(EnumSet.allOf(Point.class), random);
+        testbed.sql.execute(RECORD_CRASHES);
         NAMES.forEach(name -> executors.add(start(name)));
         requireRunning();
     }
@@ -107,7 +121,8 @@ final class ExecutorFaults {
     Map<String, Integer> excusedAttempts() throws SQLException {
         List<String> ids = new ArrayList<>(timedOut);
         executors.forEach(executor -> ids.addAll(executor.reports(ScriptedHandler.SLOW_RUN)));
-        ids.addAll(testbed.sql.texts("SELECT id FROM tailrace.internal_command WHERE last_error LIKE 'WorkerDied%'"));
+        ids.addAll(testbed.sql.texts("SELECT id FROM (SELECT id, sum(change) AS kept FROM proof_crash GROUP BY id) c,"
+                + " generate_series(1, kept)"));
         return ids.stream().collect(Collectors.toMap(id -> id, id -> 1, Integer::sum));
     }
 
