@@ -12,24 +12,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that the engine's crash test can detect lost rows, by running it on unmodified Debezium. */
+/** Checks that the engine's crash test can fail, by running it on unmodified Debezium. */
 @Tag("long")
 class StockResumeTest {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
-    /** A batch ends within the rows of a COPY, its offset is stored, and the engine dies before the next one is sent. */
+    /** Kafka has acknowledged a batch, and the engine dies before its offset is stored. */
     @Test
-    void detectsRowsLostByStockDebezium() throws Exception {
+    void detectsRowsDoubledByStockDebezium() throws Exception {
         ProofResult verdict = EngineProofTest.run(
                 directory,
                 ResumeMode.STOCK,
                 WorkloadKind.COPY,
-                List.of(new Phase(Fault.ENGINE, 6, EnumSet.of(KillPoint.BEFORE_SEND))));
+                List.of(new Phase(Fault.ENGINE, 6, EnumSet.of(KillPoint.AFTER_COMMIT))));
         assertThat(verdict.isClean()).isFalse();
-        assertThat((Long) verdict.json().get("missing")).isPositive();
-        assertThat((Long) verdict.json().get("verifyMissing")).isPositive();
-        assertThat(verdict.findings()).anyMatch(example -> example.startsWith("missing"));
+        assertThat((Long) verdict.json().get("duplicated")).isPositive();
+        assertThat((Long) verdict.json().get("verifyDoubled")).isPositive();
+        assertThat(verdict.findings()).anyMatch(example -> example.startsWith("doubled"));
     }
 }

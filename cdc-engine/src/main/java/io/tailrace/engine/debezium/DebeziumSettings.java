@@ -123,7 +123,7 @@ public final class DebeziumSettings {
     }
 
     private static void configureProcessing(Properties settings) {
-        // If enabled, it moves the offset to COMMIT events, one of two ways in which Debezium's own resume loses rows.
+        // If enabled, it moves the offset to COMMIT events, which has made Debezium's own resume lose rows.
         settings.setProperty("provide.transaction.metadata", "false");
         settings.setProperty("record.processing.threads", "1");
     }

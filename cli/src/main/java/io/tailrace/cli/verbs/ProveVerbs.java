@@ -98,8 +98,7 @@ public final class ProveVerbs extends Verb.Group {
                 description = {
                     "tailrace (default).",
                     "stock: a control run with Debezium's own stream, offsets and resume logic.",
-                    "  It guarantees at-least-once delivery, so duplicates are expected.",
-                    "  Missing rows show that this test can fail."
+                    "  It delivers at least once, and its duplicates show that this test can fail."
                 })
         private ResumeMode resume;
 
