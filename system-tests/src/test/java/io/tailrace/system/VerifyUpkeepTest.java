@@ -103,7 +103,7 @@ class VerifyUpkeepTest {
             Alarm alarm = new Alarm(before, Instant.now(), 2, 0, Set.of(Topics.EVENTS));
             records.write(new State(Optional.of(new Cursor(before, false)), Optional.of(alarm), Optional.empty()));
 
-            assertThat(pipeline.parts.run("verify")).contains("not checked to the end: 2.");
+            assertThat(pipeline.parts.run("verify")).contains("not checked to the end: 2 rows.");
             assertThat(records.read().alarm()).contains(alarm);
 
             // The router is down, so the rows hold the cursor until they are too old for a pass.
