@@ -161,8 +161,9 @@ class AlertDrillsTest {
                 .deleteTopics(List.of("shop.events.dlq"))
                 .all()
                 .get();
+        shell.expectExitCode("tailrace status", 1);
         drill("router behind", "TailraceRouterBacklog", "sales", fault, findings -> {
-            assertThat(findings).contains("router waiting");
+            assertThat(findings).contains("router waiting", "topic shop.events.dlq is missing");
             String suspension = shell.follow(awaitAlert("TailraceRoutingSuspended"), "Look");
             shell.type(find("(kafka-topics.sh .*)", suspension));
             shell.follow(awaitAlert("TailraceTopicLost"), "Fix");

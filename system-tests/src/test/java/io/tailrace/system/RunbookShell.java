@@ -31,6 +31,7 @@ final class RunbookShell {
 
     private final DrillInstallation installation;
     private final Map<String, String> variables = new HashMap<>();
+    private final Map<String, Integer> nextExitCodes = new HashMap<>();
 
     RunbookShell(DrillInstallation installation) {
         this.installation = installation;
@@ -39,6 +40,11 @@ final class RunbookShell {
 
     void set(String variable, String value) {
         variables.put(variable, value);
+    }
+
+    /** Makes the next run of a verb end with this code instead of 0. */
+    void expectExitCode(String line, int code) {
+        nextExitCodes.put(line, code);
     }
 
     /** Runs the commands between a heading of an alert's page and the next heading, and returns their output. */
@@ -58,7 +64,7 @@ final class RunbookShell {
         return output.toString();
     }
 
-    /** Runs one command, which must succeed. */
+    /** Runs one command, which must succeed unless another exit code is expected. */
     String type(String line) throws Exception {
         String expanded = VARIABLE.matcher(line)
                 .replaceAll(name ->
@@ -69,7 +75,11 @@ final class RunbookShell {
                 .toList();
         List<String> arguments = words.subList(1, words.size());
         return switch (words.get(0)) {
-            case "tailrace" -> InProcessCli.run(String.join(" ", arguments), installation.configFile);
+            case "tailrace" ->
+                InProcessCli.run(
+                        String.join(" ", arguments),
+                        installation.configFile,
+                        Objects.requireNonNullElse(nextExitCodes.remove(line), 0));
             case "psql" -> psql(arguments);
             case "curl" -> curl(arguments);
             case "kafka-topics.sh" -> kafkaTopics(arguments);
