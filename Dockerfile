@@ -7,9 +7,9 @@ COPY . .
 # Stages the jars of the main package, which has no embedded servers, and skips the archives.
 # -Dquick skips the format check and static analysis, which `mvn verify` runs.
 RUN --mount=type=cache,target=/root/.m2 \
-    mvn -B -q -Dquick -Dmaven.test.skip=true -Pdistribution -pl distribution -am \
+    mvn -B -q -Dquick -Dmaven.test.skip=true -Pdistribution -pl deploy/packages -am \
         -Dassembly.skipAssembly -Djdeb.skip -Dservers.deb.skip=true package \
- && mv distribution/target/stage/lib /third-party \
+ && mv deploy/packages/target/stage/lib /third-party \
  && cli=$(echo /third-party/cli-*.jar) \
  && mkdir /own \
  && mv /third-party/*-"${cli#*/cli-}" /own

@@ -14,33 +14,33 @@
     Delivers events and commands committed in PostgreSQL to Kafka and to handlers, exactly once and in order.
   </description>
 
-  <!-- Pipeline modules in data flow order, followed by tools and tests. -->
+  <!-- CONTRIBUTING.md says what each module is for. -->
   <modules>
-    <module>bom</module>
-    <module>contract</module>
-    <module>outbox-client</module>
-    <module>broker</module>
-    <module>postgres</module>
+    <module>core/contract</module>
+    <module>core/outbox-client</module>
+    <module>core/kafka</module>
+    <module>core/postgres</module>
     <module>cdc-engine</module>
     <module>outbox-router</module>
     <module>command-executor</module>
-    <module>jackson3</module>
-    <module>testing</module>
-    <module>operations</module>
-    <module>console</module>
-    <module>runtime</module>
-    <module>connect</module>
-    <module>spring/boot</module>
-    <module>spring/modulith</module>
-    <module>spring/boot3</module>
-    <module>spring/starter</module>
-    <module>spring/starter-executor</module>
-    <module>embedded</module>
-    <module>test-kit</module>
-    <module>proof</module>
+    <module>core/operations</module>
+    <module>integrations/bom</module>
+    <module>integrations/jackson3</module>
+    <module>integrations/testing</module>
+    <module>integrations/console</module>
+    <module>integrations/runtime</module>
+    <module>integrations/connect</module>
+    <module>integrations/spring/boot</module>
+    <module>integrations/spring/modulith</module>
+    <module>integrations/spring/boot3</module>
+    <module>integrations/spring/starter</module>
+    <module>integrations/spring/starter-executor</module>
+    <module>verification/local-servers</module>
+    <module>verification/test-kit</module>
+    <module>verification/proof</module>
     <module>cli</module>
-    <module>system-tests</module>
-    <module>benchmarks</module>
+    <module>verification/system-tests</module>
+    <module>verification/benchmarks</module>
   </modules>
 
   <properties>
@@ -888,11 +888,11 @@
       </properties>
     </profile>
 
-    <!-- Used by distribution/build: adds the packages -->
+    <!-- Used by deploy/packages/build: adds the packages -->
     <profile>
       <id>distribution</id>
       <modules>
-        <module>distribution</module>
+        <module>deploy/packages</module>
       </modules>
     </profile>
 

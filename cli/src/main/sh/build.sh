@@ -49,7 +49,9 @@ no_maven() {
 # Directories are checked too, because only their timestamps reveal a deleted file.
 is_built() {
     [ -f "$stamp" ] || return 1
-    changed=$(cd "$home" && find pom.xml .mvn ./*/pom.xml ./*/src/main -newer "$stamp" -print 2>/dev/null | head -n 1)
+    changed=$(cd "$home" && find pom.xml .mvn ./*/pom.xml ./*/src/main core/*/pom.xml core/*/src/main \
+        integrations/*/pom.xml integrations/*/src/main verification/*/pom.xml verification/*/src/main \
+        -newer "$stamp" -print 2>/dev/null | head -n 1)
     [ -z "$changed" ]
 }
 

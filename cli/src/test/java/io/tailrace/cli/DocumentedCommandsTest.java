@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Repository;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +35,7 @@ import picocli.CommandLine.ParameterException;
 @RealParts
 class DocumentedCommandsTest {
 
-    private static final Path PROJECT_ROOT = findProjectRoot();
+    private static final Path PROJECT_ROOT = Repository.path("");
 
     /** Matches a command on its own line, with an optional leading variable assignment. */
     private static final Pattern LINE = Pattern.compile("(?m)^(?:[A-Z_]+=\\S+ )?(?:\\./)?tailrace (.+)$");
@@ -262,16 +263,5 @@ class DocumentedCommandsTest {
             }
         }
         return documents;
-    }
-
-    private static Path findProjectRoot() {
-        Path directory = Path.of("").toAbsolutePath();
-        while (!Files.exists(directory.resolve("docker-compose.yml"))) {
-            directory = directory.getParent();
-            if (directory == null) {
-                throw new IllegalStateException("no directory above this one holds docker-compose.yml");
-            }
-        }
-        return directory;
     }
 }

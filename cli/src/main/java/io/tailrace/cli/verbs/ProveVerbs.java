@@ -244,7 +244,7 @@ public final class ProveVerbs extends Verb.Group {
             aliases = "houses",
             description =
                     "Test Tailrace with other server versions, minimal privileges, poolers and TLS. Needs a checkout. Without"
-                            + " pgbouncer, two setups print \"not run\" and the proof fails. Logs are kept in system-tests/target.")
+                            + " pgbouncer, two setups print \"not run\" and the proof fails. Logs are kept in verification/system-tests/target.")
     static final class ProveSetups extends Verb {
 
         @Parameters(paramLabel = "<setup>", description = "Setups of docs/proof.md (default: all).")

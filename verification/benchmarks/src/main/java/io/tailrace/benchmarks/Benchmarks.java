@@ -1,0 +1,33 @@
+package io.tailrace.benchmarks;
+
+import io.tailrace.benchmarks.growth.ConsoleBenchmark;
+import io.tailrace.benchmarks.growth.GrowthBenchmark;
+import io.tailrace.benchmarks.profile.ProfileCommand;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** Main class of {@code ./verification/benchmarks/run}, with one subcommand for each benchmark. */
+@Command(
+        name = "run",
+        description = "Benchmarks Tailrace against alternatives and upper bounds, on embedded servers.",
+        subcommands = {
+            CaptureBenchmark.class,
+            RouteBenchmark.class,
+            LatencyBenchmark.class,
+            CommandsBenchmark.class,
+            GrowthBenchmark.class,
+            ConsoleBenchmark.class,
+            ProfileCommand.class
+        },
+        mixinStandardHelpOptions = true)
+public final class Benchmarks {
+
+    private Benchmarks() {}
+
+    /** Exits with 0 on success, 1 if a contender failed, and 2 on a usage error. */
+    public static void main(String[] arguments) {
+        System.exit(new CommandLine(new Benchmarks())
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .execute(arguments));
+    }
+}

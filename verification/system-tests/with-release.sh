@@ -1,0 +1,14 @@
+#!/bin/sh
+# Tests a rolling upgrade from a release to this working tree. Takes a few minutes and needs the Git history.
+#     verification/system-tests/with-release.sh [commit]      by default the last release; docs/run/upgrade.md lists them
+set -e
+cd "$(dirname "$0")/../.."
+release=${1:-90d4e0b}
+built=$PWD/verification/system-tests/target/release-$release
+if [ ! -d "$built/cli/target/tailrace/lib" ]; then
+    mkdir -p "$built"
+    git archive "$release" | tar -x -C "$built"
+    (cd "$built" && mvn -q -Dquick package -DskipTests -pl cli -am)
+fi
+mvn -Dquick -pl verification/system-tests -am test -Dtest=RollingUpgradeTest -Dsurefire.failIfNoSpecifiedTests=false \
+    -Dtailrace.release="$built/cli/target/tailrace/lib"

@@ -1,0 +1,56 @@
+package io.tailrace.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Compares a page of {@code docs/reference} with the code, or rewrites it under {@code -Dreference.write}. Not thread-safe. */
+public final class ReferencePage {
+
+    private final Path file;
+    private final String text;
+
+    /** Reads the page of that name, given without its extension. */
+    public ReferencePage(String name) throws IOException {
+        file = Repository.path("docs/reference/" + name + ".md");
+        text = Files.readString(file);
+    }
+
+    /** Asserts the whole text. */
+    public void assertText(String expected) throws IOException {
+        if (System.getProperty("reference.write") == null) {
+            assertEquals(expected, text, file + " is out of date. Run this test with -Dreference.write.");
+        } else if (!expected.equals(text)) {
+            Files.writeString(file, expected);
+        }
+    }
+
+    /** Asserts the first table under a heading. The last cell of each row is a description and must not be empty. */
+    public void assertTable(String heading, List<String> columns, List<List<String>> rows) throws IOException {
+        Matcher table = Pattern.compile("(?ms)^## " + heading + "$.*?^(\\|.*?\n)(?!\\|)")
+                .matcher(text);
+        assertTrue(table.find(), file + " has no table under " + heading);
+        StringBuilder printed = new StringBuilder(line(columns) + "|---".repeat(columns.size()) + "|\n");
+        rows.forEach(row -> printed.append(line(row)));
+        assertText(text.substring(0, table.start(1)) + printed + text.substring(table.end(1)));
+        rows.forEach(row -> assertFalse(row.get(row.size() - 1).isEmpty(), "Describe " + row.get(0) + " in " + file));
+    }
+
+    /** The last cell of the page's row for this name, or an empty string without one. */
+    public String description(String name) {
+        Matcher row = Pattern.compile("(?m)^\\| `" + Pattern.quote(name) + "`.*\\| (.*) \\|$")
+                .matcher(text);
+        return row.find() ? row.group(1) : "";
+    }
+
+    private static String line(List<String> cells) {
+        return "| " + String.join(" | ", cells) + " |\n";
+    }
+}
