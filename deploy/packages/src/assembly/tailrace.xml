@@ -52,6 +52,7 @@
         <include>deploy/dashboard.json</include>
         <include>deploy/prometheus.yml</include>
         <include>deploy/runbooks/*.md</include>
+        <include>examples/README.md</include>
         <include>examples/*/pom.xml</include>
         <include>examples/*/src/**</include>
         <include>examples/node/*.js</include>
