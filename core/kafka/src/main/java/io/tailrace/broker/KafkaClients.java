@@ -1,18 +1,11 @@
 package io.tailrace.broker;
 
 import io.tailrace.contract.config.KafkaConfig;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
-import org.apache.kafka.clients.admin.CreateTopicsOptions;
-import org.apache.kafka.clients.admin.DescribeTopicsResult;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.KafkaException;
@@ -41,39 +34,6 @@ public final class KafkaClients {
         }
         KafkaTimeouts.limitAdminConnections(effective);
         return create(effective, Admin::create);
-    }
-
-    /**
-     * Creates an admin client for Kafka Streams that omits changelog settings which the cluster rejects, and hides
-     * added partitions.
-     */
-    @SuppressWarnings("unchecked") // the first parameter of createTopics
-    public static Admin streamsAdmin(Map<String, Object> settings, int partitions) {
-        Admin admin = admin(settings);
-        return (Admin) Proxy.newProxyInstance(
-                Admin.class.getClassLoader(), new Class<?>[] {Admin.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("createTopics") && arguments.length == 1) {
-                        return new TopicCreator(admin, new CreateTopicsOptions())
-                                .create((Collection<NewTopic>) arguments[0]);
-                    }
-                    try {
-                        Object result = method.invoke(admin, arguments);
-                        return result instanceof DescribeTopicsResult topics
-                                ? limitPartitions(topics, partitions)
-                                : result;
-                    } catch (InvocationTargetException e) {
-                        throw e.getTargetException();
-                    }
-                });
-    }
-
-    private static DescribeTopicsResult limitPartitions(DescribeTopicsResult topics, int partitions) {
-        var limited = new HashMap<>(topics.topicNameValues());
-        limited.replaceAll((name, future) -> future.thenApply(topic -> new TopicDescription(
-                name,
-                topic.isInternal(),
-                topic.partitions().stream().limit(partitions).toList())));
-        return new DescribeTopicsResult(null, limited) {};
     }
 
     public static KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {

@@ -4,6 +4,7 @@ import io.tailrace.broker.ByteProducer;
 import io.tailrace.broker.KafkaClients;
 import io.tailrace.broker.KeyPartitions;
 import io.tailrace.broker.OffsetJournal;
+import io.tailrace.broker.StreamsAdmin;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.Map;
@@ -51,7 +52,7 @@ record RouterClientSupplier(
 
     @Override
     public Admin getAdmin(Map<String, Object> settings) {
-        return KafkaClients.streamsAdmin(settings, config.topics().partitions());
+        return StreamsAdmin.create(settings, config.topics().partitions());
     }
 
     @Override
