@@ -4,6 +4,7 @@ import io.tailrace.broker.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
@@ -74,21 +75,6 @@ public final class DeadLetterAdmin {
     /** Like {@link #list}, but without payloads and stack traces. */
     public List<DeadLetter> listWithoutPayloads(String channel, DeadLetterFilter filter) {
         return reader(channel).listWithoutPayloads(filter);
-    }
-
-    /**
-     * The dead letters that share a name, reason and {@link ErrorPattern}, represented by the latest.
-     *
-     * @param first the earliest {@link DeadLetter#lastFailure}
-     * @param last the latest one
-     */
-    public record Group(DeadLetter latest, int count, Instant first, Instant last) {
-
-        Group plus(Group other) {
-            Group later = last.isAfter(other.last) ? this : other;
-            return new Group(
-                    later.latest, count + other.count, first.isBefore(other.first) ? first : other.first, later.last);
-        }
     }
 
     /** Groups the selected dead letters, largest group first. */

@@ -1,6 +1,5 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
 import java.time.Instant;
 import java.util.AbstractList;
 import java.util.Comparator;
@@ -22,6 +21,21 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
     static final DeadLetterCatalog EMPTY = new DeadLetterCatalog(List.of(), List.of());
 
     private static final int MAX_RESULTS = 16;
+
+    /**
+     * The dead letters that share a name, reason and {@link ErrorPattern}, represented by the latest.
+     *
+     * @param first the earliest {@link DeadLetter#lastFailure}
+     * @param last the latest one
+     */
+    public record Group(DeadLetter latest, int count, Instant first, Instant last) {
+
+        Group plus(Group other) {
+            Group later = last.isAfter(other.last) ? this : other;
+            return new Group(
+                    later.latest, count + other.count, first.isBefore(other.first) ? first : other.first, later.last);
+        }
+    }
 
     private final List<DeadLetter> origin;
     private final List<Entry> entries;

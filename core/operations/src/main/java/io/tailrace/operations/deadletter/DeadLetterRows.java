@@ -1,5 +1,7 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.broker.DeadLetterIds;
+import io.tailrace.broker.store.LaneKey;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
@@ -82,8 +84,26 @@ final class DeadLetterRows {
         static final Result MISSING = new Result("", 0);
     }
 
+    /**
+     * A row as it was before the replay.
+     *
+     * @param laneHash the hash code of its {@link LaneKey#key}, which may be long
+     * @param failure see {@link Result#failure}
+     * @param isReplayed false if the job does not know whether it replayed the row
+     */
+    record Row(String letterId, String source, int laneHash, long place, long failure, boolean isReplayed) {
+
+        String rowId() {
+            return DeadLetterIds.rowId(letterId);
+        }
+
+        Row replayed() {
+            return new Row(letterId, source, laneHash, place, failure, true);
+        }
+    }
+
     /** Reads rows by their primary key, and returns their states by letter id. */
-    Map<String, Result> results(List<ReplayStep.Row> rows) {
+    Map<String, Result> results(List<Row> rows) {
         Map<String, Result> results = new HashMap<>();
         for (TailraceConfig each : config.eachSource()) {
             Map<String, UUID> ids = new HashMap<>();

@@ -9,7 +9,6 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.StoredValues;
-import io.tailrace.operations.deadletter.NewerEventCounter.SourceKey;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -30,6 +29,9 @@ final class LaneChangelogReader {
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
+    /** An ordering key within its source. */
+    record SourceKey(String source, String key) {}
+
     private final String channel;
 
     /** For each lane, the places of its rows and whether each row stops the key. */
@@ -47,8 +49,7 @@ final class LaneChangelogReader {
     }
 
     /** Returns false if the deadline expired before the end was reached. A missing changelog counts as empty. */
-    boolean read(
-            KafkaConsumer<byte[], byte[]> consumer, TopicPartition changelog, NewerEventCounter.Deadline deadline) {
+    boolean read(KafkaConsumer<byte[], byte[]> consumer, TopicPartition changelog, Deadline deadline) {
         if (consumer.partitionsFor(changelog.topic()).isEmpty()) {
             return true;
         }
@@ -96,6 +97,19 @@ final class LaneChangelogReader {
             return StoredValues.changelogValue(record, StoredRowPrefix::read).state() == RowState.STOPPED;
         } catch (OperationFailedException e) {
             return false;
+        }
+    }
+
+    static final class Deadline {
+
+        private final long deadlineNanos;
+
+        Deadline(Duration timeout) {
+            this.deadlineNanos = System.nanoTime() + timeout.toNanos();
+        }
+
+        boolean isExpired() {
+            return System.nanoTime() - deadlineNanos > 0;
         }
     }
 }

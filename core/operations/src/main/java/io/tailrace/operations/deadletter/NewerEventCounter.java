@@ -13,6 +13,8 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.operations.deadletter.LaneChangelogReader.Deadline;
+import io.tailrace.operations.deadletter.LaneChangelogReader.SourceKey;
 import io.tailrace.operations.deadletter.Replay.NewerCount;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,9 +42,6 @@ final class NewerEventCounter {
 
     /** For all partitions together. After a timeout the counts are lower bounds. */
     private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(30);
-
-    /** An ordering key within its source. */
-    record SourceKey(String source, String key) {}
 
     private final TailraceConfig config;
     private final String group;
@@ -163,19 +162,6 @@ final class NewerEventCounter {
 
     private static long offset(DeadLetter letter) {
         return letter.place().map(Place::offset).orElse(0L);
-    }
-
-    static final class Deadline {
-
-        private final long deadlineNanos;
-
-        Deadline(Duration timeout) {
-            this.deadlineNanos = System.nanoTime() + timeout.toNanos();
-        }
-
-        boolean isExpired() {
-            return System.nanoTime() - deadlineNanos > 0;
-        }
     }
 
     /** Accumulates the number of newer delivered events for each dead letter. */

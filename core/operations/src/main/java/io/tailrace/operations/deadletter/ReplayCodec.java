@@ -75,7 +75,7 @@ final class ReplayCodec {
 
     static ReplayStep step(ByteReader in) {
         in.readVersion(VERSION, "a replay step");
-        Supplier<ReplayStep.Row> row = () -> new ReplayStep.Row(
+        Supplier<DeadLetterRows.Row> row = () -> new DeadLetterRows.Row(
                 in.readString(),
                 in.readString(),
                 (int) in.readLong(),

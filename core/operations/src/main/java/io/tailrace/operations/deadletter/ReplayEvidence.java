@@ -14,7 +14,8 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetterRows.Result;
-import io.tailrace.operations.deadletter.ReplayStep.Row;
+import io.tailrace.operations.deadletter.DeadLetterRows.Row;
+import io.tailrace.operations.deadletter.LaneChangelogReader.Deadline;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
@@ -177,7 +178,7 @@ final class ReplayEvidence {
                             starts.computeIfPresent(partition, (any, start) -> Math.max(start, read.offset())));
             consumer.assign(partitions);
             starts.forEach(consumer::seek);
-            NewerEventCounter.Deadline deadline = new NewerEventCounter.Deadline(Duration.ofSeconds(10));
+            Deadline deadline = new Deadline(Duration.ofSeconds(10));
             while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
                 for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(50))) {
                     Headers headers = KafkaHeaders.fromKafka(record.headers());

@@ -87,8 +87,9 @@ public record ReplayJob(
             return new Progress(total, succeeded, cameBack, unconfirmed, waiting, sum, cameBackIds, waitingIds);
         }
 
-        Progress plus(int successes, int unknown, List<ReplayStep.Row> failed, List<ReplayStep.Row> open) {
-            Stream<String> failedIds = Stream.concat(failed.stream().map(ReplayStep.Row::rowId), cameBackIds.stream());
+        Progress plus(int successes, int unknown, List<DeadLetterRows.Row> failed, List<DeadLetterRows.Row> open) {
+            Stream<String> failedIds =
+                    Stream.concat(failed.stream().map(DeadLetterRows.Row::rowId), cameBackIds.stream());
             return new Progress(
                     total,
                     succeeded + successes,
@@ -97,7 +98,7 @@ public record ReplayJob(
                     open.size(),
                     leftOut,
                     failedIds.limit(MAX_IDS).toList(),
-                    open.stream().map(ReplayStep.Row::rowId).limit(MAX_IDS).toList());
+                    open.stream().map(DeadLetterRows.Row::rowId).limit(MAX_IDS).toList());
         }
     }
 

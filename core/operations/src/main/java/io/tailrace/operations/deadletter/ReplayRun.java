@@ -2,6 +2,7 @@ package io.tailrace.operations.deadletter;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.deadletter.DeadLetterRows.Row;
 import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.operations.deadletter.Replay.Completion;
 import io.tailrace.operations.deadletter.Replay.LetterResult;
@@ -9,7 +10,6 @@ import io.tailrace.operations.deadletter.Replay.OperatorRequest;
 import io.tailrace.operations.deadletter.Replay.Outcome;
 import io.tailrace.operations.deadletter.ReplayEvidence.Finding;
 import io.tailrace.operations.deadletter.ReplayJob.State;
-import io.tailrace.operations.deadletter.ReplayStep.Row;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;

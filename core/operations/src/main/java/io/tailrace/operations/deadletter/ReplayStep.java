@@ -1,7 +1,7 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.DeadLetterIds;
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.operations.deadletter.DeadLetterRows.Row;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -20,24 +20,6 @@ record ReplayStep(String lastKey, String lastLetter, boolean isSubmitted, List<R
 
     static final int MAX_ROWS = DeadLetterTransactions.BATCH_ROWS;
     static final ReplayStep NONE = new ReplayStep("", "", true, List.of());
-
-    /**
-     * A row as it was before the replay.
-     *
-     * @param laneHash the hash code of its {@link LaneKey#key}, which may be long
-     * @param failure see {@link DeadLetterRows.Result#failure}
-     * @param isReplayed false if the job does not know whether it replayed the row
-     */
-    record Row(String letterId, String source, int laneHash, long place, long failure, boolean isReplayed) {
-
-        String rowId() {
-            return DeadLetterIds.rowId(letterId);
-        }
-
-        Row replayed() {
-            return new Row(letterId, source, laneHash, place, failure, true);
-        }
-    }
 
     static LaneKey laneOf(DeadLetter letter) {
         return LaneKey.of(

@@ -7,6 +7,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetterRows.KeyStates;
+import io.tailrace.operations.deadletter.LaneChangelogReader.Deadline;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -87,7 +88,7 @@ public final class StoppedKeyFinder {
             int partitions = KeyPartitions.originalCount(
                     config, consumer.partitionsFor(changelog).size());
             LaneChangelogReader rows = new LaneChangelogReader(keyed.get(0).channel());
-            NewerEventCounter.Deadline deadline = new NewerEventCounter.Deadline(READ_TIMEOUT);
+            Deadline deadline = new Deadline(READ_TIMEOUT);
             boolean isComplete = true;
             Set<Integer> partitionsToRead = new HashSet<>();
             keyed.forEach(letter -> partitionsToRead.add(NewerEventCounter.partitionOf(letter, partitions)));

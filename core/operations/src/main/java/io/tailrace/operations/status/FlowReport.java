@@ -83,7 +83,7 @@ public record FlowReport(List<Stage> stages) {
         config.sources().forEach(source -> stages.add(engine(config, source, slots, kafka)));
         stages.add(router(config, kafka));
         for (SourceConfig source : config.sources()) {
-            for (String channel : executorChannels(config)) {
+            for (String channel : KafkaProgress.executorChannels(config)) {
                 Stage stage = executor(config, source, channel, kafka);
                 // An executor stays in its consumer group while it cannot reach the database.
                 boolean isUnsure = stage.state() == State.RUNNING && !slots.containsKey(source.name());
@@ -91,13 +91,6 @@ public record FlowReport(List<Stage> stages) {
             }
         }
         return new FlowReport(List.copyOf(stages));
-    }
-
-    /** Returns the channels that have handlers: commands and the subscriptions. */
-    public static List<String> executorChannels(TailraceConfig config) {
-        return config.channels().stream()
-                .filter(channel -> !channel.equals(Topics.EVENTS))
-                .toList();
     }
 
     /** Returns the stages that need an operator: the most urgent first, and then in the order of the flow. */

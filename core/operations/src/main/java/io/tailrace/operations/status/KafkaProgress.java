@@ -55,6 +55,13 @@ public record KafkaProgress(
      */
     public record Group(int members, Map<TopicPartition, Long> offsets, long backlog, Duration oldest) {}
 
+    /** Returns the channels that have handlers: commands and the subscriptions. */
+    public static List<String> executorChannels(TailraceConfig config) {
+        return config.channels().stream()
+                .filter(channel -> !channel.equals(Topics.EVENTS))
+                .toList();
+    }
+
     static KafkaConfig withTimeouts(TailraceConfig config) {
         return ClientSettings.withShortTimeouts(config.kafka(), READ_TIMEOUT);
     }
@@ -82,7 +89,7 @@ public record KafkaProgress(
             for (SourceConfig source : config.sources()) {
                 // With several sources, the records in the commands topic may all belong to another one.
                 Set<TopicPartition> commands = config.sources().size() == 1 ? partitions(topics.commands()) : Set.of();
-                for (String channel : FlowReport.executorChannels(config)) {
+                for (String channel : executorChannels(config)) {
                     String id = config.namespace().executorGroup(channel, source.name());
                     groups.put(id, group(id, channel.equals(Topics.COMMANDS) ? commands : Set.of()));
                 }

@@ -8,7 +8,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
-import io.tailrace.operations.status.FlowReport;
+import io.tailrace.operations.status.KafkaProgress;
 import io.tailrace.operations.trace.RowProgress.State;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
@@ -99,7 +99,7 @@ final class TableRows {
                 gaps.add("Several events of %s share this id; their steps cannot be told apart."
                         .formatted(event.source));
             }
-            for (String channel : FlowReport.executorChannels(config)) {
+            for (String channel : KafkaProgress.executorChannels(config)) {
                 RowFacts row = channel.equals(Topics.COMMANDS) ? command : event;
                 query(
                         connection,
@@ -118,7 +118,7 @@ final class TableRows {
     List<WaitingKey> keys(Optional<String> key, List<String> gaps) {
         return read("listing waiting keys", connection -> {
             List<WaitingKey> all = new ArrayList<>();
-            for (String channel : FlowReport.executorChannels(config)) {
+            for (String channel : KafkaProgress.executorChannels(config)) {
                 List<WaitingKey> keys = heads(connection, channel, key);
                 if (keys.size() == MAX_KEYS) {
                     gaps.add("Only the alphabetically first %s keys of %s in %s were read. Give a key to look it up."

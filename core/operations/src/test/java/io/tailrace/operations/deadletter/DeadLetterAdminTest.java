@@ -110,9 +110,9 @@ class DeadLetterAdminTest {
         dlq.addMalformed(Topics.EVENTS, "unreadable", "capture");
         DeadLetterAdmin small = new DeadLetterAdmin(config, 3_000);
 
-        List<DeadLetterAdmin.Group> groups = small.groups(Topics.EVENTS, DeadLetterFilter.ALL);
+        List<DeadLetterCatalog.Group> groups = small.groups(Topics.EVENTS, DeadLetterFilter.ALL);
 
-        assertThat(groups).extracting(DeadLetterAdmin.Group::count).containsExactly(10, 1);
+        assertThat(groups).extracting(DeadLetterCatalog.Group::count).containsExactly(10, 1);
         assertThat(small.groups(Topics.EVENTS, DeadLetterFilter.ALL).get(0).latest())
                 .isEqualTo(groups.get(0).latest())
                 .isNotSameAs(groups.get(0).latest());

@@ -19,7 +19,7 @@ import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
 import io.tailrace.contract.SafeText;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import j2html.tags.DomContent;
 import java.time.Duration;
 import java.util.HashMap;

@@ -25,7 +25,7 @@ import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.command.PendingCommands.NameCounts;
 import io.tailrace.operations.command.PendingCommands.Scan;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.status.FlowReport;
 import io.tailrace.operations.status.FlowReport.Stage;

@@ -13,7 +13,7 @@ import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
 import io.tailrace.operations.OperatorLog;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.Replay.ActionReport;
 import io.tailrace.operations.deadletter.Replay.OperatorRequest;

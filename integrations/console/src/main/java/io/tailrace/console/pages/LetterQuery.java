@@ -6,7 +6,7 @@ import io.tailrace.console.web.Ui;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterAdmin.Group;
+import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.ErrorPattern;
 import java.time.Instant;

@@ -25,7 +25,7 @@ import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorLog;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PauseAdmin.Pause;
-import io.tailrace.operations.status.FlowReport;
+import io.tailrace.operations.status.KafkaProgress;
 import j2html.tags.DomContent;
 import java.time.Instant;
 import java.util.List;
@@ -73,7 +73,7 @@ public final class NamesPage {
         return backend.fromDatabase(
                 source,
                 List.of("pauses"),
-                () -> FlowReport.executorChannels(backend.config()).stream()
+                () -> KafkaProgress.executorChannels(backend.config()).stream()
                         .flatMap(channel ->
                                 admin(source, channel)
                                         .listForConsole(backend.database(source), Ui.MAX_COUNT + 1)
@@ -88,7 +88,7 @@ public final class NamesPage {
 
     private DomContent section(Visit visit, SourceChoice source) {
         DomContent channels = select().withName("channel")
-                .with(FlowReport.executorChannels(backend.config()).stream().map(channel -> option(channel)));
+                .with(KafkaProgress.executorChannels(backend.config()).stream().map(channel -> option(channel)));
         DomContent pause = visit.action(
                 "name-pause",
                 "Pause",
@@ -135,7 +135,7 @@ public final class NamesPage {
         String channel = request.required("channel");
         String name = request.required("name");
         String why = request.parameter("why").orElse("");
-        List<String> channels = FlowReport.executorChannels(backend.config());
+        List<String> channels = KafkaProgress.executorChannels(backend.config());
         if (!channels.contains(channel)) {
             throw new BadRequestException("The field 'channel' must be one of " + channels + ".");
         }
