@@ -298,7 +298,8 @@ public final class OutboxRouter implements Part {
                 PeriodicTask::close);
         DestinationRegistry registry = register(new DestinationRegistry(config), DestinationRegistry::close);
         DestinationMonitor destinations = register(
-                new DestinationMonitor(admin, watched, keeper(creationAdmin), registry, membership, gate, metrics),
+                new DestinationMonitor(
+                        admin, watched, keeper(creationAdmin), registry, membership::checkCoordinator, gate, metrics),
                 DestinationMonitor::close);
         destinationProblems = () -> Stream.of(destinations.describeUnavailable(), channels.describeWaiting())
                 .flatMap(Optional::stream)
@@ -318,7 +319,7 @@ public final class OutboxRouter implements Part {
         register(
                 new TopicTrimmer(
                                 admin,
-                                () -> RouterTopology.topicsToTrim(config, channels.usableSubscriptions()),
+                                () -> TopicTrimmer.topicsToTrim(config, channels.usableSubscriptions()),
                                 begun,
                                 TopicTrimmer.MIN_RECORD_AGE,
                                 clock)

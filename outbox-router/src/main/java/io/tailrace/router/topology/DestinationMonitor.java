@@ -89,7 +89,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     private final boolean autoCreate;
     private final DestinationRegistry registry;
     private final TopicProvisioner provisioner;
-    private final RouterGroupMembership membership;
+    private final Runnable coordinatorCheck;
     private final IntakeGate gate;
     private final RouterMetrics metrics;
     private final RejectionTracker rejections = new RejectionTracker(DestinationMonitor::monotonicMillis);
@@ -105,14 +105,14 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
      * Starts the monitor thread.
      *
      * @param admin closed by the caller, after this monitor
-     * @param membership used to check that the group coordinator is reachable
+     * @param coordinatorCheck checks that the group coordinator is reachable
      */
     public DestinationMonitor(
             Admin admin,
             MonitoredTopics monitored,
             TopicProvisioner provisioner,
             DestinationRegistry registry,
-            RouterGroupMembership membership,
+            Runnable coordinatorCheck,
             IntakeGate gate,
             RouterMetrics metrics) {
         this.check = new TopicWritabilityCheck(admin, monitored.bootstrapServers(), any -> false);
@@ -124,7 +124,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         this.autoCreate = monitored.autoCreate();
         this.registry = registry;
         this.provisioner = provisioner;
-        this.membership = membership;
+        this.coordinatorCheck = coordinatorCheck;
         this.gate = gate;
         this.metrics = metrics;
         thread.start();
@@ -258,7 +258,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         });
         metrics.destinationsDown(down.size() - internalDown.size());
         metrics.topicsDown(down);
-        membership.checkCoordinator();
+        coordinatorCheck.run();
         if (internalDown.isEmpty()) {
             gate.resume();
         } else {

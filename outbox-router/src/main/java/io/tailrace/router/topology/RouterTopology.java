@@ -3,19 +3,14 @@ package io.tailrace.router.topology;
 import io.tailrace.broker.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
-import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.output.OutgoingRecord;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -126,42 +121,6 @@ public final class RouterTopology {
         return parts.length == 3 && Topics.isSubscriptionName(parts[1]) && topic.equals(topics.retry(parts[1]))
                 ? Optional.of(parts[1])
                 : Optional.empty();
-    }
-
-    /** Returns the topics with unlimited retention and the consumer groups that read them. */
-    public static Map<String, TopicTrimmer.ReaderGroups> topicsToTrim(TailraceConfig config) {
-        return topicsToTrim(config, config.subscriptionNames());
-    }
-
-    /** @param subscriptions used instead of the configured ones */
-    public static Map<String, TopicTrimmer.ReaderGroups> topicsToTrim(
-            TailraceConfig config, List<String> subscriptions) {
-        Topics topics = config.topicNames();
-        Namespace namespace = config.namespace();
-        TopicTrimmer.ReaderGroups router =
-                new TopicTrimmer.ReaderGroups(Set.of(namespace.routerApplicationId()), Set.of());
-        Map<String, TopicTrimmer.ReaderGroups> readers = new HashMap<>();
-        readers.put(topics.retry(Topics.EVENTS), router);
-        Stream.concat(Stream.of(Topics.COMMANDS), subscriptions.stream()).forEach(channel -> {
-            readers.put(topics.retry(channel), router);
-            readers.put(
-                    topics.redelivery(channel),
-                    readersPerSource(config, source -> namespace.executorGroup(channel, source)));
-        });
-        if (config.redact().scrubs()) {
-            TopicTrimmer.ReaderGroups scrubbers = readersPerSource(config, namespace::scrubGroup);
-            topics.doneNotes().forEach(topic -> readers.merge(topic, scrubbers, TopicTrimmer.ReaderGroups::merge));
-        }
-        return Map.copyOf(readers);
-    }
-
-    /** Includes the group name prefix, which matches the groups of sources that other processes serve. */
-    private static TopicTrimmer.ReaderGroups readersPerSource(TailraceConfig config, UnaryOperator<String> group) {
-        return new TopicTrimmer.ReaderGroups(
-                config.sources().stream()
-                        .map(source -> group.apply(source.name()))
-                        .collect(Collectors.toSet()),
-                Set.of(group.apply("")));
     }
 
     /** Returns the specs of the stores' changelog topics, which must fit whole rows. */

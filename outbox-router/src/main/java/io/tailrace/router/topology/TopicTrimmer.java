@@ -3,6 +3,9 @@ package io.tailrace.router.topology;
 import io.tailrace.broker.AdminCalls;
 import io.tailrace.broker.KafkaErrors;
 import io.tailrace.broker.PeriodicTask;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.Topics;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -14,6 +17,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -117,6 +121,40 @@ public final class TopicTrimmer implements AutoCloseable {
         this.topics = topics;
         this.minAge = minAge;
         this.clock = clock;
+    }
+
+    /** Returns the topics with unlimited retention and the consumer groups that read them. */
+    public static Map<String, ReaderGroups> topicsToTrim(TailraceConfig config) {
+        return topicsToTrim(config, config.subscriptionNames());
+    }
+
+    /** @param subscriptions used instead of the configured ones */
+    public static Map<String, ReaderGroups> topicsToTrim(TailraceConfig config, List<String> subscriptions) {
+        Topics topics = config.topicNames();
+        Namespace namespace = config.namespace();
+        ReaderGroups router = new ReaderGroups(Set.of(namespace.routerApplicationId()), Set.of());
+        Map<String, ReaderGroups> readers = new HashMap<>();
+        readers.put(topics.retry(Topics.EVENTS), router);
+        Stream.concat(Stream.of(Topics.COMMANDS), subscriptions.stream()).forEach(channel -> {
+            readers.put(topics.retry(channel), router);
+            readers.put(
+                    topics.redelivery(channel),
+                    readersPerSource(config, source -> namespace.executorGroup(channel, source)));
+        });
+        if (config.redact().scrubs()) {
+            ReaderGroups scrubbers = readersPerSource(config, namespace::scrubGroup);
+            topics.doneNotes().forEach(topic -> readers.merge(topic, scrubbers, ReaderGroups::merge));
+        }
+        return Map.copyOf(readers);
+    }
+
+    /** Includes the group name prefix, which matches the groups of sources that other processes serve. */
+    private static ReaderGroups readersPerSource(TailraceConfig config, UnaryOperator<String> group) {
+        return new ReaderGroups(
+                config.sources().stream()
+                        .map(source -> group.apply(source.name()))
+                        .collect(Collectors.toSet()),
+                Set.of(group.apply("")));
     }
 
     /** Starts periodic trimming. */

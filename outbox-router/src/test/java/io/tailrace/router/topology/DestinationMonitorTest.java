@@ -98,7 +98,7 @@ class DestinationMonitorTest {
                         List.of(), any -> Optional.empty(), catalog::destination, true, stack.bootstrapServers()),
                 new TopicProvisioner(creationAdmin, stack.bootstrapServers(), true),
                 new DestinationRegistry(config),
-                new RouterGroupMembership(admin, config),
+                new RouterGroupMembership(admin, config)::checkCoordinator,
                 gate,
                 new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()));
     }

@@ -111,11 +111,11 @@ class TopicTrimmerTest {
                 new RedactConfig(Map.of("sales.*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE);
         assertThat(config.topicNames().doneNotes()).isNotEmpty().allSatisfy(topic -> {
             ReaderGroups withSecrets = Objects.requireNonNull(
-                    RouterTopology.topicsToTrim(config.with(secrets)).get(topic));
+                    TopicTrimmer.topicsToTrim(config.with(secrets)).get(topic));
             assertThat(withSecrets.known()).containsExactlyInAnyOrder("shop.router", "shop.scrub.shop");
             assertThat(withSecrets.mayInclude("shop.scrub.books")).isTrue();
             ReaderGroups without =
-                    Objects.requireNonNull(RouterTopology.topicsToTrim(config).get(topic));
+                    Objects.requireNonNull(TopicTrimmer.topicsToTrim(config).get(topic));
             assertThat(without.known()).containsExactly("shop.router");
             assertThat(without.mayInclude("shop.scrub.shop")).isFalse();
         });

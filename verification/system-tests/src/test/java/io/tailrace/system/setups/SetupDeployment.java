@@ -15,7 +15,6 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.router.OutboxRouter;
-import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.router.topology.TopicTrimmer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -124,7 +123,7 @@ final class SetupDeployment implements AutoCloseable {
         try (Admin admin = KafkaClients.admin(config.kafka());
                 TopicTrimmer trimmer = new TopicTrimmer(
                         admin,
-                        RouterTopology.topicsToTrim(config),
+                        TopicTrimmer.topicsToTrim(config),
                         topic -> Set.of(),
                         Duration.ZERO,
                         Clock.systemUTC())) {
