@@ -153,7 +153,7 @@ class AbsentHandlersTest {
     }
 
     private static Handlers commands(String... names) {
-        return Handlers.of(new RecordedInstallationTest.AliasHandler(Set.of(names)));
+        return Handlers.of(new AliasHandler(Set.of(names)));
     }
 
     private void insertCommands(int first, String... names) throws SQLException {

@@ -64,7 +64,7 @@ class DifferentHandlersTest {
     private static CommandExecutor executor(TestPipeline pipeline, String name) {
         return new CommandExecutor(
                 pipeline.config(),
-                Handlers.of(new RecordedInstallationTest.AliasHandler(Set.of(name))),
+                Handlers.of(new AliasHandler(Set.of(name))),
                 new SimpleMeterRegistry(),
                 Clock.systemUTC());
     }

@@ -8,10 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.CommandExecutor;
-import io.tailrace.executor.handler.CommandContext;
-import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.handler.Result;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
@@ -285,13 +282,5 @@ class RecordedInstallationTest {
                 .add(new AliasHandler(Set.of(aliases)))
                 .build();
         return new CommandExecutor(pipeline.config(), handlers, new SimpleMeterRegistry(), Clock.systemUTC());
-    }
-
-    /** Runs {@link EffectHandler} under other command names. */
-    record AliasHandler(Set<String> names) implements CommandHandler {
-        @Override
-        public Result handle(CommandContext command) throws Exception {
-            return new EffectHandler().handle(command);
-        }
     }
 }
