@@ -367,13 +367,10 @@ class DeadLetterPipelineTest {
             Map<TopicPartition, OffsetSpec> all = new HashMap<>();
             Set<String> topics = stack.topics();
             topics.remove(pipeline.topics().positions());
-            admin.describeTopics(topics)
-                    .allTopicNames()
-                    .get()
-                    .values()
-                    .forEach(topic -> topic.partitions()
-                            .forEach(p ->
-                                    all.put(new TopicPartition(topic.name(), p.partition()), OffsetSpec.latest())));
+            for (var topic : admin.describeTopics(topics).allTopicNames().get().values()) {
+                topic.partitions()
+                        .forEach(p -> all.put(new TopicPartition(topic.name(), p.partition()), OffsetSpec.latest()));
+            }
             Map<TopicPartition, Long> ends = new HashMap<>();
             admin.listOffsets(all).all().get().forEach((partition, info) -> ends.put(partition, info.offset()));
             return ends;

@@ -350,14 +350,8 @@ class SubscriptionPipelineTest {
 
     /** Counts the records that were skipped as already finished, over all event names. */
     private static double countSettled() {
-        return METERS
-                .find("tailrace.executor.processed")
-                .tag("subscription", BILLING)
-                .tag("outcome", "settled")
-                .counters()
-                .stream()
-                .mapToDouble(Counter::count)
-                .sum();
+        var settled = METERS.find("tailrace.executor.processed").tags("subscription", BILLING, "outcome", "settled");
+        return settled.counters().stream().mapToDouble(Counter::count).sum();
     }
 
     private static DeadLetter awaitDeadLetter(UUID id) {
