@@ -1,7 +1,7 @@
 package io.tailrace.engine;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.KafkaPropertiesValidator;
+import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;

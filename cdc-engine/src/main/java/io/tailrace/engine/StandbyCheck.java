@@ -1,6 +1,6 @@
 package io.tailrace.engine;
 
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;

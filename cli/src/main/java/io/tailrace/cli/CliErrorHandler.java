@@ -1,7 +1,7 @@
 package io.tailrace.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.UsageError;
@@ -58,7 +58,7 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
             err.println(error.getClass().getSimpleName() + ": " + error.getMessage() + KafkaErrors.advice(error));
             return ExitCodes.FAILED;
         }
-        Optional<String> ioErrorMessage = io.tailrace.broker.FailureKinds.causes(error)
+        Optional<String> ioErrorMessage = io.tailrace.broker.client.FailureKinds.causes(error)
                 .flatMap(cause -> ioErrorMessage(cause).stream())
                 .findFirst();
         if (ioErrorMessage.isPresent()) {

@@ -1,13 +1,13 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.CheckpointWriter;
-import io.tailrace.broker.KafkaPropertiesValidator;
-import io.tailrace.broker.MarkerBugCheck;
-import io.tailrace.broker.MetadataLag;
-import io.tailrace.broker.PartitionCountCheck;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.client.KafkaPropertiesValidator;
+import io.tailrace.broker.client.MarkerBugCheck;
+import io.tailrace.broker.client.MetadataLag;
+import io.tailrace.broker.offsets.CheckpointWriter;
+import io.tailrace.broker.topic.PartitionCountCheck;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;

@@ -1,9 +1,9 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.HiddenTopicReporter;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.RecordedDestinations;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.HiddenTopicReporter;
+import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;

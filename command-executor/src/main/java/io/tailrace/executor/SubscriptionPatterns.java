@@ -1,8 +1,8 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.OperationsTopic;
-import io.tailrace.broker.PatternHistory;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.broker.topic.PatternHistory;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.SubscriptionConfig;

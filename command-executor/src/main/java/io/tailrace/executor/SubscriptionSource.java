@@ -1,9 +1,9 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.OffsetCheckpoint;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.OffsetCheckpoint;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.RetentionConfig;

@@ -1,16 +1,16 @@
 package io.tailrace.router;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.CheckpointWriter;
-import io.tailrace.broker.FailureKinds;
-import io.tailrace.broker.GroupOffsetInitializer;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.PartitionCountCheck;
-import io.tailrace.broker.PeriodicTask;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.broker.offsets.CheckpointWriter;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.broker.topic.PartitionCountCheck;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;

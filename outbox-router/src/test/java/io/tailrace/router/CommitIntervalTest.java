@@ -2,8 +2,8 @@ package io.tailrace.router;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.DestinationRegistry;
 import io.tailrace.router.topology.RareCommitStreams;

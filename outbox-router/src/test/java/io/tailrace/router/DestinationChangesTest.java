@@ -5,10 +5,10 @@ import static io.tailrace.router.RouterWithTopics.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.GroupOffsetInitializer;
-import io.tailrace.broker.KeyPartitions;
-import io.tailrace.broker.RecordedDestinations;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.CompactedTopicReader;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.Headers;

@@ -1,6 +1,6 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.mapping.CapturedRecord;

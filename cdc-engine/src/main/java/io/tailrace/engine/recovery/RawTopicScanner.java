@@ -1,9 +1,9 @@
 package io.tailrace.engine.recovery;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.CompactedTopicReader;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -2,8 +2,8 @@ package io.tailrace.cli.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

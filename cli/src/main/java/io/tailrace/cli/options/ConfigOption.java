@@ -1,6 +1,6 @@
 package io.tailrace.cli.options;
 
-import io.tailrace.broker.ClientSettings;
+import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;

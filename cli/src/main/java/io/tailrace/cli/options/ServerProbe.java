@@ -1,11 +1,11 @@
 package io.tailrace.cli.options;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.KafkaPropertiesValidator;
-import io.tailrace.broker.ListenerProbe;
-import io.tailrace.broker.PropertyProblem;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.KafkaPropertiesValidator;
+import io.tailrace.broker.client.ListenerProbe;
+import io.tailrace.broker.client.PropertyProblem;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.ConnectFailure;

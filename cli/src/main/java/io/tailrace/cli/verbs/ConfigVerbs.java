@@ -1,7 +1,7 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.broker.KafkaPropertiesValidator;
-import io.tailrace.broker.MarkerBugCheck;
+import io.tailrace.broker.client.KafkaPropertiesValidator;
+import io.tailrace.broker.client.MarkerBugCheck;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;

@@ -1,7 +1,7 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.TopicTail;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.TopicTail;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.claim;
 
-import io.tailrace.broker.FailureKinds;
+import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.OffsetMetadata;
+import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.TopicLosses;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.OffsetMetadata;
+import io.tailrace.broker.offsets.OffsetMetadata;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -2,7 +2,7 @@ package io.tailrace.executor.consumer;
 
 import static io.tailrace.contract.config.SubscribedTopics.coversAll;
 
-import io.tailrace.broker.OffsetMetadata;
+import io.tailrace.broker.offsets.OffsetMetadata;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.PeriodicTask;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.PeriodicTask;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.retry.ErrorDetails;

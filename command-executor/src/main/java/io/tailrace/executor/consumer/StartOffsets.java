@@ -1,9 +1,9 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.GroupOffsetInitializer;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.OffsetMetadata;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 package io.tailrace.executor.reply;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.KeyPartitions;
-import io.tailrace.broker.LoginRetryingProducer;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.client.LoginRetryingProducer;
+import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,12 +1,12 @@
 package io.tailrace.executor.scrub;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.ConsumerPositions;
-import io.tailrace.broker.GroupOffsetInitializer;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.KafkaTimeouts;
-import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.KafkaTimeouts;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.broker.read.ConsumerPositions;
+import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;

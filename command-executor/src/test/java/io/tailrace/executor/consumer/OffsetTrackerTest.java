@@ -2,7 +2,7 @@ package io.tailrace.executor.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.OffsetMetadata;
+import io.tailrace.broker.offsets.OffsetMetadata;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 /**
- * Kafka support shared by the engine, router, executor and operations: client creation and validation, topic
- * provisioning, topic readers, consumer group offsets and their checkpoints, and error classification.
+ * Kafka support shared by the engine, router, executor and operations. Its subpackages build on each other in this
+ * order: {@code client}, {@code read}, {@code topic}, and then {@code offsets} and {@code deadletter}. {@code store}
+ * holds formats and uses no Kafka client.
  */
 @NullMarked
 package io.tailrace.broker;

@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.Map;
 
 /** Builds configurations for tests that use only Kafka. */
-final class BrokerTestConfigs {
+public final class BrokerTestConfigs {
     private BrokerTestConfigs() {}
 
-    static TailraceConfig of(String namespace, KafkaConfig kafka, int partitions) {
+    public static TailraceConfig of(String namespace, KafkaConfig kafka, int partitions) {
         return new TailraceConfig(
                 new Namespace(namespace),
                 new SourceConfig("localhost", 5432, "shop", "tailrace", Secret.of(""), "disable", TableNames.DEFAULT),

@@ -1,8 +1,8 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

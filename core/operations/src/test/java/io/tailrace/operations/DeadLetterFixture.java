@@ -1,9 +1,9 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

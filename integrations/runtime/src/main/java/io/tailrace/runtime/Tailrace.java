@@ -3,7 +3,7 @@ package io.tailrace.runtime;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.ReloadingCredentials;
+import io.tailrace.broker.client.ReloadingCredentials;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;

@@ -1,9 +1,9 @@
 package io.tailrace.router.deadletter;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
-import io.tailrace.broker.TopicLosses;
+import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;

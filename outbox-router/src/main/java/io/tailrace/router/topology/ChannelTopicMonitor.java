@@ -1,12 +1,12 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.PeriodicTask;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicLosses;
-import io.tailrace.broker.TopicLosses.Loss;
-import io.tailrace.broker.TopicProvisioner;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.broker.offsets.TopicLosses.Loss;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.metrics.RouterMetrics;

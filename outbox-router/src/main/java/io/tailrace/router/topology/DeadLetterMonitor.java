@@ -1,9 +1,9 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.PeriodicTask;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.client.PeriodicTask;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;

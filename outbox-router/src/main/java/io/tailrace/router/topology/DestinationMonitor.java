@@ -1,9 +1,9 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.FailureKinds;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.TopicProvisioner;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.Daemons;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.output.OutgoingRecord;

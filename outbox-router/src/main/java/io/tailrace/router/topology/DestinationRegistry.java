@@ -1,10 +1,10 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.GroupOffsetInitializer;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.KeyPartitions;
-import io.tailrace.broker.RecordedDestinations;
-import io.tailrace.broker.RecordedDestinations.Destination;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.RecordedDestinations;
+import io.tailrace.broker.topic.RecordedDestinations.Destination;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.routing.DestinationStatus;

@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.FailureKinds;
+import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.store.UnusableStateException;
 import org.apache.kafka.common.KafkaException;
 

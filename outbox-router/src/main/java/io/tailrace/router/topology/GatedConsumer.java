@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.client.KafkaClients;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;

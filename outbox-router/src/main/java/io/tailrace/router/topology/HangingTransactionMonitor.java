@@ -1,10 +1,10 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.MarkerBugCheck;
-import io.tailrace.broker.PeriodicTask;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.MarkerBugCheck;
+import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;

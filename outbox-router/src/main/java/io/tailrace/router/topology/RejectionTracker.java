@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.FailureKinds;
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,10 +1,10 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.ByteProducer;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KeyPartitions;
-import io.tailrace.broker.OffsetJournal;
-import io.tailrace.broker.StreamsAdmin;
+import io.tailrace.broker.client.ByteProducer;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.offsets.OffsetJournal;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.StreamsAdmin;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.Map;

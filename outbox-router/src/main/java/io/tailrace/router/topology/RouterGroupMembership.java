@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.FailureKinds;
-import io.tailrace.broker.GroupOffsetInitializer;
-import io.tailrace.broker.MetadataLag;
-import io.tailrace.broker.OffsetJournal;
-import io.tailrace.broker.PartitionCountCheck;
-import io.tailrace.broker.TopicLosses;
+import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.broker.client.MetadataLag;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.broker.offsets.OffsetJournal;
+import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.FailureKinds;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import java.io.IOException;

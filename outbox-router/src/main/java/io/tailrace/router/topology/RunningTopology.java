@@ -1,9 +1,9 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.CheckpointWriter;
-import io.tailrace.broker.OffsetCheckpoint;
-import io.tailrace.broker.PeriodicTask;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.broker.offsets.CheckpointWriter;
+import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaTimeouts;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaTimeouts;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.Topics;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.PeriodicTask;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.PeriodicTask;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;

@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.DestinationStatus.State;
 import java.util.HashMap;

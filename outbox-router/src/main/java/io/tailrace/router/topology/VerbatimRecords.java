@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
 import org.apache.kafka.clients.producer.ProducerRecord;

@@ -2,8 +2,8 @@ package io.tailrace.router.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.GroupOffsetInitializer;
-import io.tailrace.broker.OperationsTopic;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;

@@ -1,10 +1,10 @@
 package io.tailrace.proof;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedPostgres;

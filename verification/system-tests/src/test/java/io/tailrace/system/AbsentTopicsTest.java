@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.TopicLosses;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.Health;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;

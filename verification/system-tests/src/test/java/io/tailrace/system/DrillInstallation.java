@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.cli.InProcessCli;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedPostgres;

@@ -22,14 +22,14 @@ class KafkaClientsRuleTest {
     @Test
     void kafkaClientsAreCreatedInOneClass() {
         assertCreatedOnlyIn(
-                "io.tailrace.broker.KafkaClients",
+                "io.tailrace.broker.client.KafkaClients",
                 Set.of("KafkaConsumer", "KafkaShareConsumer", "Admin", "AdminClient", "KafkaAdminClient"));
     }
 
     /** Any other producer could commit a transaction without its last records. */
     @Test
     void everyProducerIsAByteProducer() {
-        assertCreatedOnlyIn("io.tailrace.broker.ByteProducer", Set.of("KafkaProducer"));
+        assertCreatedOnlyIn("io.tailrace.broker.client.ByteProducer", Set.of("KafkaProducer"));
     }
 
     @Test

@@ -35,7 +35,7 @@ class OldestLibrariesTest {
             "integrations/testing",
             "integrations/runtime");
     /** Loaded only with a client that supports it. */
-    private static final String OPTIONAL = "io.tailrace.broker.ReloadingCredentials$TokenRetriever";
+    private static final String OPTIONAL = "io.tailrace.broker.client.ReloadingCredentials$TokenRetriever";
 
     @Test
     void everyReferencedClassAndMemberExists() throws IOException, ClassNotFoundException {

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.Part;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;

@@ -11,10 +11,10 @@ import static io.tailrace.system.VerifiedPipeline.counts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.RecordedDestinations;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.verify.VerifyReport;

@@ -9,7 +9,7 @@ import static io.tailrace.system.VerifiedPipeline.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.AdminCalls;
+import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.DeadLetterIds;
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

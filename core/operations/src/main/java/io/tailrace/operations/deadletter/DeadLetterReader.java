@@ -1,10 +1,10 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.CompactedTopicReader;
-import io.tailrace.broker.CompactedTopicReader.LatestRecord;
-import io.tailrace.broker.DeadLetterIds;
-import io.tailrace.broker.DeadLetterLog;
-import io.tailrace.broker.RecordFetcher;
+import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.broker.deadletter.DeadLetterLog;
+import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.broker.read.CompactedTopicReader.LatestRecord;
+import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.time.Instant;

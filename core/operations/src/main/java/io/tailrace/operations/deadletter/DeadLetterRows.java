@@ -1,6 +1,6 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.DeadLetterIds;
+import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;

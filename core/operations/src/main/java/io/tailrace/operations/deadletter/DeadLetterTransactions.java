@@ -1,8 +1,8 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.DeadLetterLog;
-import io.tailrace.broker.FailureKinds;
-import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.deadletter.DeadLetterLog;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.Replay.ActionReport;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.RecordFetcher;
+import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.deadletter.DeadLetterTransactions.PlannedWrite;
 import io.tailrace.operations.deadletter.Replay.ActionReport;

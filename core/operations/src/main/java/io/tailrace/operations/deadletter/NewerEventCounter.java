@@ -1,11 +1,11 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.DeadLetterIds;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.RecordFetcher;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;

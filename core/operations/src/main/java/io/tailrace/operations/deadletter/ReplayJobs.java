@@ -1,6 +1,6 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.PeriodicTask;
+import io.tailrace.broker.client.PeriodicTask;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.KeyPartitions;
 import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;

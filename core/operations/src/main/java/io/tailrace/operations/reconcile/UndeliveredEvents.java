@@ -1,8 +1,8 @@
 package io.tailrace.operations.reconcile;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.CompactedTopicReader;
-import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;

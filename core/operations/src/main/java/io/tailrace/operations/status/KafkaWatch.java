@@ -1,8 +1,8 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.RecordFetcher;
+import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

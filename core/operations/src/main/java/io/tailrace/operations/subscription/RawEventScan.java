@@ -1,8 +1,8 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.KeyPartitions;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;

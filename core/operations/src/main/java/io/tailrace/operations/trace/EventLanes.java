@@ -1,6 +1,6 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.TopicFollower;
+import io.tailrace.broker.read.TopicFollower;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.broker.store.StoredRow;

@@ -1,12 +1,11 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.DeadLetterIds;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaErrors;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.TopicSearch;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

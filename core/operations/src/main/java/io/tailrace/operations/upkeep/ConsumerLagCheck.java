@@ -1,11 +1,11 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.OffsetMetadata;
-import io.tailrace.broker.RecordFetcher;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.CheckpointWriter;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.OffsetCheckpoint;
-import io.tailrace.broker.TopicLosses;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.offsets.CheckpointWriter;
+import io.tailrace.broker.offsets.OffsetCheckpoint;
+import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;

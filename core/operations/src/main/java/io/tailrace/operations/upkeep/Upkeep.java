@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.FailureKinds;
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;

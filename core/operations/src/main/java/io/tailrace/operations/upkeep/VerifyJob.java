@@ -1,6 +1,6 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.TimeWindow;

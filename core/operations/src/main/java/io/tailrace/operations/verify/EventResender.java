@@ -1,9 +1,9 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.DeadLetterLog;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.RecordFetcher;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.deadletter.DeadLetterLog;
+import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

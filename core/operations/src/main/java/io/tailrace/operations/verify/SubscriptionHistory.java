@@ -1,6 +1,6 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.PatternHistory;
+import io.tailrace.broker.topic.PatternHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;

@@ -1,14 +1,14 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.DeadLetterIds;
-import io.tailrace.broker.KafkaHeaders;
-import io.tailrace.broker.KeyPartitions;
-import io.tailrace.broker.RecordedDestinations;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.KafkaErrors;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

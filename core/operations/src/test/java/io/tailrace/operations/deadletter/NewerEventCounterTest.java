@@ -2,8 +2,8 @@ package io.tailrace.operations.deadletter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.ClientSettings;
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;

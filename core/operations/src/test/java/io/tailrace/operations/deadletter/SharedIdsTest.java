@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.CompactedTopicReader;
-import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;

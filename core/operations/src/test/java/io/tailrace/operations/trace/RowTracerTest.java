@@ -4,7 +4,7 @@ import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicLosses;
-import io.tailrace.broker.TopicProvisioner;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

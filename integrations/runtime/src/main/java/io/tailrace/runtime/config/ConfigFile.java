@@ -1,6 +1,6 @@
 package io.tailrace.runtime.config;
 
-import io.tailrace.broker.ReloadingCredentials;
+import io.tailrace.broker.client.ReloadingCredentials;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.proof.capture;
 
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.embedded.harness.SqlRunner;

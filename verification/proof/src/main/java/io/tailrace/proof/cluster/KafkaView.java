@@ -1,7 +1,7 @@
 package io.tailrace.proof.cluster;
 
-import io.tailrace.broker.AdminCalls;
-import io.tailrace.broker.KafkaClients;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.BrokerCluster;

@@ -1,9 +1,9 @@
 package io.tailrace.proof.router;
 
-import static io.tailrace.broker.AdminCalls.await;
+import static io.tailrace.broker.client.AdminCalls.await;
 
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicSpec;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.Testbed;

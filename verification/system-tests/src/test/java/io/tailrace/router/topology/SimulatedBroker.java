@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.KafkaHeaders;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.BrokerRejection;

@@ -2,9 +2,9 @@ package io.tailrace.system.setups;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.KafkaClients;
-import io.tailrace.broker.TopicCatalog;
-import io.tailrace.broker.TopicProvisioner;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.cli.InProcessCli;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;

@@ -1,0 +1,114 @@
+package io.tailrace.broker.client;
+
+import io.tailrace.contract.Daemons;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tailrace's Kafka producer, which commits a transaction only after Kafka has answered for all its records.
+ *
+ * <p>Kafka's own producer does not ensure that. Its network thread first looks for unsent records, and then for a
+ * commit request. If it is descheduled in between, it commits without the records that were added meanwhile, and
+ * reports success.
+ *
+ * <p>A producer that has dropped records, by an abort or {@link #onRecordsDropped}, fails every later flush and begins
+ * no transaction. Its caller may have gone on in memory as if they were written, so it must start again from its last
+ * commit, with a new producer.
+ */
+public class ByteProducer extends KafkaProducer<byte[], byte[]> {
+
+    private final long maxBlockMillis;
+
+    /**
+     * A flush has no timeout, and records do not expire while the producer looks for its coordinator. The thread ends
+     * when it is idle.
+     */
+    private final ExecutorService flusher = new ThreadPoolExecutor(
+            0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Daemons.thread("kafka-flush", task));
+
+    /** Why records were dropped; null if none were. */
+    private volatile @Nullable Exception dropCause;
+
+    protected ByteProducer(Map<String, Object> settings) {
+        super(settings, new ByteArraySerializer(), new ByteArraySerializer());
+        Object maxBlock = settings.getOrDefault(
+                ProducerConfig.MAX_BLOCK_MS_CONFIG,
+                ProducerConfig.configDef().defaultValues().get(ProducerConfig.MAX_BLOCK_MS_CONFIG));
+        this.maxBlockMillis = Long.parseLong(String.valueOf(maxBlock).strip());
+    }
+
+    @Override
+    public void beginTransaction() {
+        requireNothingDropped();
+        super.beginTransaction();
+    }
+
+    @Override
+    public void flush() {
+        super.flush();
+        requireNothingDropped();
+    }
+
+    @Override
+    public void abortTransaction() {
+        // First, because the broker also aborts the transaction if this call fails.
+        onRecordsDropped(new KafkaException("a transaction was aborted"));
+        super.abortTransaction();
+    }
+
+    /** Reports that records which were handed to this producer will never be visible. Callable from any thread. */
+    protected final void onRecordsDropped(Exception cause) {
+        if (dropCause == null) {
+            dropCause = cause;
+        }
+    }
+
+    private void requireNothingDropped() {
+        Exception cause = dropCause;
+        if (cause != null) {
+            throw new KafkaException("work since the last commit must be repeated: " + cause.getMessage(), cause);
+        }
+    }
+
+    /** The flush and the commit each wait for at most {@code max.block.ms}. */
+    @Override
+    public void commitTransaction() {
+        flushWithTimeout();
+        try {
+            super.commitTransaction();
+        } catch (KafkaException e) {
+            // Kafka hides a failure that precedes the commit behind a message about its "error state".
+            throw e.getClass() == KafkaException.class && e.getCause() instanceof ApiException cause ? cause : e;
+        }
+    }
+
+    private void flushWithTimeout() {
+        Future<?> flushed = flusher.submit(super::flush);
+        try {
+            flushed.get(maxBlockMillis, TimeUnit.MILLISECONDS);
+        } catch (java.util.concurrent.TimeoutException e) {
+            // Without the cause, which has no message: logs show the innermost one.
+            throw new TimeoutException(
+                    "Kafka did not acknowledge the records of a transaction within " + maxBlockMillis + " ms");
+        } catch (InterruptedException e) {
+            throw new InterruptException(e);
+        } catch (ExecutionException e) {
+            throw new KafkaException("failed to flush the records of a transaction", e);
+        } finally {
+            flushed.cancel(true);
+        }
+    }
+}

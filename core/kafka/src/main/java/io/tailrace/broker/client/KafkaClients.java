@@ -1,0 +1,64 @@
+package io.tailrace.broker.client;
+
+import io.tailrace.contract.config.KafkaConfig;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+
+/**
+ * Factory for all of Tailrace's Kafka producers, consumers and admin clients. Callers base their settings on {@link
+ * ClientSettings} and close the client.
+ */
+public final class KafkaClients {
+
+    /** After a refused login an admin client fails every call until its metadata expire. */
+    private static final int LOGIN_RETRY_MILLIS = 5000;
+
+    private KafkaClients() {}
+
+    public static Admin admin(KafkaConfig kafka) {
+        return admin(ClientSettings.admin(kafka));
+    }
+
+    public static Admin admin(Map<String, Object> settings) {
+        Map<String, Object> effective = new HashMap<>(settings);
+        if (!KafkaSecurityValidator.protocol(settings).equals("PLAINTEXT")) {
+            effective.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, LOGIN_RETRY_MILLIS);
+        }
+        KafkaTimeouts.limitAdminConnections(effective);
+        return create(effective, Admin::create);
+    }
+
+    public static KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
+        return create(settings, ByteProducer::new);
+    }
+
+    public static KafkaConsumer<byte[], byte[]> consumer(Map<String, Object> settings) {
+        return create(settings, ByteConsumer::new);
+    }
+
+    private static <T> T create(Map<String, Object> settings, Function<Map<String, Object>, T> constructor) {
+        try {
+            return constructor.apply(settings);
+        } catch (InterruptException e) {
+            throw e;
+        } catch (KafkaException failed) {
+            throw KafkaErrors.creationFailure(failed, settings);
+        }
+    }
+
+    /** The base class for a consumer that overrides methods. */
+    public static class ByteConsumer extends KafkaConsumer<byte[], byte[]> {
+
+        protected ByteConsumer(Map<String, Object> settings) {
+            super(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.tailrace.broker.client;
+
+import io.tailrace.contract.config.KafkaConfig;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.security.auth.login.LoginException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.IllegalSaslStateException;
+import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
+import org.apache.kafka.common.errors.UnsupportedSaslMechanismException;
+
+/** Turns Kafka client exceptions into messages that give the cause and the setting or command that fixes it. */
+public final class KafkaErrors {
+
+    private static final String ANY_OPERATION = "<see docs/run/rights.md>";
+    private static final Pattern SECRET_OPTION =
+            Pattern.compile("(?i)(?:password|secret)\\w*\\s*=\\s*[\"']?([^\"';]+)");
+
+    /** Thrown when a Kafka client cannot be created. Has no cause, because Kafka's messages may quote secrets. */
+    static final class ClientCreationException extends KafkaException {
+        private static final long serialVersionUID = 1L;
+
+        final boolean needsOperator;
+
+        ClientCreationException(String message, boolean needsOperator) {
+            super(message);
+            this.needsOperator = needsOperator;
+        }
+    }
+
+    private KafkaErrors() {}
+
+    /**
+     * Describes an error for health checks and logs. After a timeout, probes the bootstrap servers, which may take
+     * seconds.
+     */
+    public static String describe(Throwable error, KafkaConfig kafka) {
+        return describe(error, kafka, ANY_OPERATION);
+    }
+
+    /**
+     * Describes an error of a known operation.
+     *
+     * @param operation the topic operation, as {@code kafka-acls.sh} names it
+     */
+    public static String describe(Throwable error, KafkaConfig kafka, String operation) {
+        String reason = maskSecrets(rootMessage(error), kafka.currentProperties());
+        if (FailureKinds.hasCause(error, ClientCreationException.class)) {
+            return reason;
+        }
+        if (FailureKinds.hasCause(error, TimeoutException.class)) {
+            return "Kafka does not answer: " + reason
+                    + ListenerProbe.diagnose(kafka)
+                            .map(diagnosis -> ". " + diagnosis.text())
+                            .orElse("");
+        }
+        return (FailureKinds.needsOperator(error) ? "Kafka cannot be used: " : "A call to Kafka failed: ")
+                + reason
+                + advice(error, kafka.bootstrapServers(), operation);
+    }
+
+    /** Returns the fix as a message suffix, for callers without the configuration; empty if no fix is known. */
+    public static String advice(Throwable error) {
+        return advice(error, "<broker>", ANY_OPERATION);
+    }
+
+    /**
+     * Returns a sentence with the command that grants a missing ACL.
+     *
+     * @param resource such as {@code --topic orders}
+     */
+    public static String grantAdvice(String servers, String operation, String resource) {
+        return "Grant it: kafka-acls.sh --bootstrap-server %s --add --allow-principal User:<of this process> --operation %s %s"
+                .formatted(servers, operation, resource);
+    }
+
+    static KafkaException creationFailure(KafkaException error, Map<String, Object> settings) {
+        String reason = maskSecrets(rootMessage(error), settings);
+        boolean needsOperator = true;
+        if (reason.contains("No resolvable bootstrap")) {
+            reason = "no host of kafka.bootstrap-servers (%s) can be resolved. Check the names and DNS"
+                    .formatted(settings.get("bootstrap.servers"));
+            needsOperator = false;
+        } else if (KafkaSecurityValidator.protocol(settings).startsWith("SASL")
+                && settings.get(KafkaSecurityValidator.JAAS) instanceof String jaas
+                && KafkaSecurityValidator.loginEntry(new Password(jaas)).isEmpty()) {
+            reason = "kafka.properties.sasl.jaas.config is not a valid JAAS entry";
+        } else if (FailureKinds.hasCause(error, LoginException.class)) {
+            reason += ". Check kafka.properties.sasl.* and the server that issues tokens or tickets";
+            needsOperator = false;
+        } else if (FailureKinds.needsOperator(error) || !FailureKinds.hasCause(error, IOException.class)) {
+            reason += ". Check kafka.properties";
+        } else {
+            needsOperator = false;
+        }
+        return new ClientCreationException("A Kafka client cannot be created: " + reason, needsOperator);
+    }
+
+    /** Returns the innermost message without its final period. */
+    public static String rootMessage(Throwable error) {
+        return FailureKinds.causes(error)
+                .flatMap(cause -> Stream.ofNullable(cause.getMessage()))
+                .reduce((outer, inner) -> inner)
+                .orElse(error.toString())
+                .replaceFirst("\\.$", "");
+    }
+
+    static String maskSecrets(String message, Map<String, ?> properties) {
+        List<String> secrets = new ArrayList<>();
+        properties.forEach((name, value) -> {
+            if (value instanceof String text && name.matches(".*(password|secret|passphrase|\\.key|jaas\\.config)")) {
+                secrets.add(text);
+                SECRET_OPTION.matcher(text).results().forEach(option -> secrets.add(option.group(1)));
+            }
+        });
+        String masked = message;
+        for (String secret : secrets) {
+            // Whole words only: a password may be equal to a part of a topic's name.
+            masked = secret.isBlank()
+                    ? masked
+                    : masked.replaceAll("(?<![\\w.-])" + Pattern.quote(secret) + "(?![.-]?\\w)", "***");
+        }
+        return masked;
+    }
+
+    private static String advice(Throwable error, String servers, String operation) {
+        if (FailureKinds.hasCause(error, SslAuthenticationException.class)) {
+            return ". " + tlsAdvice(rootMessage(error));
+        }
+        if (FailureKinds.hasCause(error, UnsupportedSaslMechanismException.class)) {
+            return ". Check kafka.properties.sasl.mechanism";
+        }
+        if (FailureKinds.hasCause(error, IllegalSaslStateException.class)) {
+            return ". The listener expects no SASL login: check kafka.properties.security.protocol";
+        }
+        if (FailureKinds.hasCause(error, AuthenticationException.class)) {
+            return ". Check the credentials in kafka.properties.sasl.jaas.config";
+        }
+        return FailureKinds.causes(error)
+                .filter(AuthorizationException.class::isInstance)
+                .findFirst()
+                .filter(denied -> !(denied instanceof ExplainedTopicAuthorizationException))
+                .map(denied -> ". " + authorizationAdvice(denied, servers, operation))
+                .orElse("");
+    }
+
+    /** An authorization error whose message already names the missing grants. */
+    public static final class ExplainedTopicAuthorizationException extends TopicAuthorizationException {
+
+        private static final long serialVersionUID = 1L;
+
+        public ExplainedTopicAuthorizationException(String message, Set<String> topics) {
+            super(message, topics);
+        }
+    }
+
+    private static String tlsAdvice(String reason) {
+        if (reason.matches("(?s).*No (subject alternative|name matching).*")) {
+            return "The broker's certificate is for another host: check kafka.bootstrap-servers and the broker's advertised.listeners";
+        }
+        if (reason.contains("Received fatal alert")) {
+            return "The broker refuses the TLS handshake: check the client certificate in kafka.properties.ssl.keystore.location, and ssl.enabled.protocols";
+        }
+        return "The broker's certificate must be valid, and its authority must be in kafka.properties.ssl.truststore.location";
+    }
+
+    private static String authorizationAdvice(Throwable denied, String servers, String operation) {
+        if (denied instanceof TopicAuthorizationException topics) {
+            Set<String> names = new TreeSet<>(topics.unauthorizedTopics());
+            return grantAdvice(
+                    servers, operation, "--topic " + (names.isEmpty() ? "<topic>" : String.join(" --topic ", names)));
+        }
+        String prefixed = "<namespace> --resource-pattern-type prefixed";
+        if (denied instanceof GroupAuthorizationException group) {
+            return grantAdvice(servers, "Read", "--group " + Objects.requireNonNullElse(group.groupId(), prefixed));
+        }
+        return denied instanceof TransactionalIdAuthorizationException
+                ? grantAdvice(servers, "Write", "--transactional-id " + prefixed)
+                : "The rights of each part are listed in docs/run/rights.md";
+    }
+}

@@ -1,0 +1,75 @@
+package io.tailrace.broker.client;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.AuthenticationException;
+
+/**
+ * A non-transactional Kafka producer that recovers from a failed first login.
+ *
+ * <p>Kafka's producer never obtains a producer id after such a failure, so this class replaces it. A producer that has
+ * written a record recovers by itself. Thread-safe.
+ */
+public final class LoginRetryingProducer {
+
+    private final Map<String, Object> settings;
+    private volatile boolean hasWritten;
+
+    // Guarded by this.
+    private KafkaProducer<byte[], byte[]> producer;
+    private boolean loginFailed;
+    private boolean closed;
+
+    /** Connects in the background. */
+    public LoginRetryingProducer(Map<String, Object> settings) {
+        this.settings = Map.copyOf(settings);
+        this.producer = KafkaClients.producer(settings);
+    }
+
+    public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
+        KafkaProducer<byte[], byte[]> delegate = current();
+        try {
+            return delegate.send(record, (metadata, failure) -> {
+                if (failure == null) {
+                    hasWritten = true;
+                } else {
+                    onFailure(delegate, failure);
+                }
+                callback.onCompletion(metadata, failure);
+            });
+        } catch (KafkaException failure) {
+            onFailure(delegate, failure);
+            throw failure;
+        }
+    }
+
+    /** Closes the producer, waiting up to the timeout for pending sends. */
+    public void close(Duration timeout) {
+        synchronized (this) {
+            closed = true;
+        }
+        current().close(timeout);
+    }
+
+    private synchronized void onFailure(KafkaProducer<byte[], byte[]> delegate, Exception failure) {
+        loginFailed |= delegate == producer && FailureKinds.hasCause(failure, AuthenticationException.class);
+    }
+
+    private synchronized KafkaProducer<byte[], byte[]> current() {
+        if (loginFailed && !hasWritten && !closed) {
+            KafkaProducer<byte[], byte[]> old = producer;
+            producer = KafkaClients.producer(settings);
+            loginFailed = false;
+            // Closing waits for callbacks, which may need a lock that the caller holds.
+            var unused = CompletableFuture.runAsync(() -> old.close(Duration.ZERO));
+        }
+        return producer;
+    }
+}

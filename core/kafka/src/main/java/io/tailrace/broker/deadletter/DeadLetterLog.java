@@ -1,0 +1,144 @@
+package io.tailrace.broker.deadletter;
+
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.broker.read.CompactedTopicReader.LatestRecord;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+
+/**
+ * Computes the current set of dead letters by applying the records and tombstones of a dead letter topic in order.
+ *
+ * <ul>
+ * <li>A dead letter replaces only the one with the same {@linkplain DeadLetterIds dead letter id}.
+ * <li>A tombstone with {@code ce_source} removes the dead letter that its headers identify.
+ * <li>Any other tombstone removes the last record of its key.
+ * </ul>
+ *
+ * <p>A current dead letter that is not the last record of its key is <em>hidden</em>. Compaction would remove it, so
+ * the router copies it. Not thread-safe.
+ *
+ * @param <T> the value kept in memory for each dead letter
+ */
+public final class DeadLetterLog<T> {
+
+    private record Entry<T>(String recordKey, T kept) {}
+
+    private final String channel;
+    private final Function<LatestRecord, Optional<T>> mapper;
+
+    private final Map<String, Entry<T>> entriesById = new LinkedHashMap<>();
+
+    /** Maps a record key to the id of its last record, if that record is a dead letter that the mapper kept. */
+    private final Map<String, String> lastIdByKey = new HashMap<>();
+
+    /** @param mapper returns empty to drop a dead letter, which then takes no memory */
+    public DeadLetterLog(String channel, Function<LatestRecord, Optional<T>> mapper) {
+        this.channel = channel;
+        this.mapper = mapper;
+    }
+
+    public static <T> DeadLetterLog<T> read(
+            CompactedTopicReader topic, String channel, Duration timeout, Function<LatestRecord, Optional<T>> mapper) {
+        DeadLetterLog<T> log = new DeadLetterLog<>(channel, mapper);
+        topic.scan(partition -> true, timeout, log::add);
+        return log;
+    }
+
+    /**
+     * Creates a producer for removing or copying dead letters. All such producers of a topic share a transactional id,
+     * so each fences its predecessors. Close it without waiting: a fenced producer waits for a response that never
+     * arrives.
+     */
+    public static KafkaProducer<byte[], byte[]> createProducer(TailraceConfig config, String channel) {
+        int maxRequestBytes = config.topics().maxRequestBytes();
+        Map<String, Object> settings = KeyPartitions.producerSettings(config);
+        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.namespace().replayTransactionalId(channel));
+        settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 30_000);
+        settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, maxRequestBytes);
+        settings.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(32L << 20, 2L * maxRequestBytes));
+        return KafkaClients.producer(settings);
+    }
+
+    public void add(ConsumerRecord<byte[], byte[]> record) {
+        if (record.key() == null) {
+            return;
+        }
+        String key = Bytes.of(record.key()).utf8();
+        String rowId = DeadLetterIds.rowId(key);
+        Headers headers = KafkaHeaders.fromKafka(record.headers());
+        String id = DeadLetterIds.of(channel, rowId, headers);
+        String previous = lastIdByKey.remove(key);
+        if (record.value() != null) {
+            Optional<T> kept = mapper.apply(LatestRecord.of(record));
+            // If the router rewrote the dead letter while it was being copied, the copy is outdated.
+            boolean isLateCopy = id.equals(lastIdByKey.get(rowId));
+            if (!isLateCopy) {
+                entriesById.remove(id);
+                kept.ifPresent(value -> entriesById.put(id, new Entry<>(key, value)));
+            }
+            kept.ifPresent(value -> lastIdByKey.put(key, id));
+        } else if (headers.text(HeaderName.CE_SOURCE).isPresent()) {
+            entriesById.remove(id);
+        } else if (previous != null && isStoredUnder(previous, key)) {
+            entriesById.remove(previous);
+        }
+    }
+
+    public int size() {
+        return entriesById.size();
+    }
+
+    /** Returns the current dead letters, each combined with the record key that its tombstone needs. */
+    public <R> List<R> live(BiFunction<T, String, R> withKey) {
+        return live(any -> true, withKey);
+    }
+
+    public <R> List<R> live(Predicate<T> filter, BiFunction<T, String, R> withKey) {
+        return entriesById.entrySet().stream()
+                .filter(each -> filter.test(each.getValue().kept()))
+                .map(each -> withKey.apply(
+                        each.getValue().kept(),
+                        isHidden(each) ? each.getKey() : each.getValue().recordKey()))
+                .toList();
+    }
+
+    public List<T> hidden() {
+        return entriesById.entrySet().stream()
+                .filter(this::isHidden)
+                .map(each -> each.getValue().kept())
+                .toList();
+    }
+
+    /** Returns the keys of copies whose dead letter the router has since removed or rewritten under the row id. */
+    public List<String> obsoleteCopies() {
+        return lastIdByKey.keySet().stream()
+                .filter(key -> key.equals(lastIdByKey.get(key)) && !isStoredUnder(key, key))
+                .toList();
+    }
+
+    private boolean isHidden(Map.Entry<String, Entry<T>> deadLetter) {
+        return !deadLetter.getKey().equals(lastIdByKey.get(deadLetter.getValue().recordKey()));
+    }
+
+    private boolean isStoredUnder(String id, String key) {
+        Entry<T> entry = entriesById.get(id);
+        return entry != null && entry.recordKey().equals(key);
+    }
+}

@@ -1,0 +1,245 @@
+package io.tailrace.broker.offsets;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.contract.config.TailraceConfig;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Saves a consumer group's offsets in the operations topic and restores them after Kafka has expired them. Stateless.
+ *
+ * <p>The checkpoint may be older than the group's last commit. Executors then read records again, as after a crash, and
+ * find their rows finished; {@link #needsFinishedRows} prevents purging those rows. The router's checkpoint is brought
+ * up to date from its {@link OffsetJournal}.
+ */
+public record OffsetCheckpoint(TailraceConfig config, String group) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OffsetCheckpoint.class);
+
+    private static final String OFFSETS_KEY = "offsets";
+
+    /** Whether the group had members when its offsets were copied. */
+    private static final String ACTIVE_KEY = "active";
+
+    /** The end offsets at the last restore. Records before them may have been processed already. */
+    private static final String REREAD_KEY = "reread";
+
+    /** Short, because this call delays shutdown while Kafka is unreachable. */
+    private static final int DESCRIBE_TIMEOUT_MS = 2_000;
+
+    void save(Admin admin) {
+        save(
+                admin,
+                hasMembers(admin, new DescribeConsumerGroupsOptions().timeoutMs(DESCRIBE_TIMEOUT_MS)),
+                readStored());
+    }
+
+    /**
+     * Saves the offsets before a member starts reading, so that a checkpoint exists even if the member is killed at
+     * once.
+     */
+    void saveAtStart(Admin admin) {
+        Map<String, String> stored = readStored();
+        if (isRouter()) {
+            // Reading stable offsets would wait for a killed router's open transaction, so update the old checkpoint.
+            var saved = parse(admin, stored.get(OFFSETS_KEY));
+            OffsetJournal journal = new OffsetJournal(config);
+            if (saved.containsKey(journal.partition()) && !hasMembers(admin, new DescribeConsumerGroupsOptions())) {
+                // An operator can reset the offsets of an empty group. Earlier journal entries must not undo that.
+                journal.lastStableOffset(admin).ifPresent(position -> saved.put(journal.partition(), position));
+                saved.putAll(journal.outputEnds(admin));
+            }
+            var committed = AdminCalls.committedOffsets(admin, group);
+            if (saved.containsKey(journal.partition()) && saved.keySet().containsAll(committed.keySet())) {
+                // The journal lacks the commits of release 0.1.0.
+                saved.putAll(committed);
+                String offsets = format(admin, saved);
+                if (!offsets.equals(stored.get(OFFSETS_KEY))) {
+                    new OperationsTopic(config).write(keyPrefix(), Map.of(OFFSETS_KEY, offsets));
+                }
+                return;
+            }
+        }
+        save(admin, true, stored);
+    }
+
+    private void save(Admin admin, boolean active, Map<String, String> stored) {
+        OffsetJournal journal = new OffsetJournal(config);
+        // Read the journal position first, so that each commit is in the stable offsets or after that position.
+        Optional<OffsetAndMetadata> position = isRouter() ? journal.lastStableOffset(admin) : Optional.empty();
+        var offsets = AdminCalls.committedOffsets(admin, group);
+        if (offsets.isEmpty()) {
+            return;
+        }
+        position.ifPresent(offset -> {
+            offsets.putAll(stableOffsets(offsets.keySet()));
+            offsets.put(journal.partition(), offset);
+            offsets.putAll(journal.outputEnds(admin));
+        });
+        Map<String, String> changed =
+                new HashMap<>(Map.of(OFFSETS_KEY, format(admin, offsets), ACTIVE_KEY, Boolean.toString(active)));
+        changed.entrySet().removeAll(stored.entrySet());
+        new OperationsTopic(config).write(keyPrefix(), changed);
+    }
+
+    /**
+     * Waits for pending commits, whose journal entries may be visible already. Only a consumer does that: an admin client
+     * leaves such partitions out. Asks for one task at a time, since busy routers are rarely all between commits.
+     */
+    private Map<TopicPartition, OffsetAndMetadata> stableOffsets(Set<TopicPartition> partitions) {
+        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
+        settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
+        Map<TopicPartition, OffsetAndMetadata> stable = new HashMap<>();
+        try (var consumer = KafkaClients.consumer(settings)) {
+            partitions.stream()
+                    .collect(Collectors.groupingBy(TopicPartition::partition, Collectors.toSet()))
+                    .values()
+                    .forEach(ofTask -> stable.putAll(consumer.committed(ofTask)));
+        }
+        stable.values().removeIf(Objects::isNull);
+        return stable;
+    }
+
+    /** Discards the checkpoint, unless it is the only copy of the offsets. */
+    void discard(Admin admin) {
+        if (!AdminCalls.committedOffsets(admin, group).isEmpty() && readStored().containsKey(OFFSETS_KEY)) {
+            new OperationsTopic(config).write(keyPrefix(), Map.of(OFFSETS_KEY, ""));
+        }
+    }
+
+    /** Restores the checkpoint if the group has no offsets at all. Leaves out topics that were deleted since. */
+    public void restore(Admin admin) {
+        if (!AdminCalls.committedOffsets(admin, group).isEmpty()) {
+            return;
+        }
+        Map<String, String> stored = readStored();
+        Map<TopicPartition, OffsetAndMetadata> offsets = parse(admin, stored.get(OFFSETS_KEY));
+        if (offsets.isEmpty()) {
+            return;
+        }
+        boolean isSafe = isRouter()
+                ? new OffsetJournal(config).replay(admin, offsets)
+                : !Boolean.parseBoolean(stored.get(ACTIVE_KEY)) || rowsOutliveCheckpoints();
+        if (!isSafe) {
+            return;
+        }
+        Map<TopicPartition, OffsetAndMetadata> ends = new HashMap<>();
+        AdminCalls.listOffsets(admin, offsets.keySet(), OffsetSpec.latest())
+                .forEach((partition, end) -> ends.put(partition, new OffsetAndMetadata(end)));
+        new OperationsTopic(config).write(keyPrefix(), Map.of(REREAD_KEY, format(admin, ends)));
+        AdminCalls.await(admin.alterConsumerGroupOffsets(group, offsets).all());
+        LOG.info(
+                "A consumer group's offsets expired or were deleted; it continues"
+                        + " from their last backup and may read records again: group={}",
+                group);
+    }
+
+    /**
+     * Whether finished rows must not be purged, because the group may read their records again after a restore. Updates
+     * the checkpoint first, so that a later restore does not return to purged rows.
+     */
+    public boolean needsFinishedRows(Admin admin) {
+        Map<TopicPartition, OffsetAndMetadata> committed = AdminCalls.committedOffsets(admin, group);
+        Map<String, String> stored = readStored();
+        if (committed.isEmpty()) {
+            return Boolean.parseBoolean(stored.get(ACTIVE_KEY));
+        }
+        if (stored.containsKey(OFFSETS_KEY)) {
+            save(admin, Boolean.parseBoolean(stored.get(ACTIVE_KEY)), stored);
+        }
+        Map<TopicPartition, OffsetAndMetadata> ends = parse(admin, stored.get(REREAD_KEY));
+        // The offset of a topic that the group no longer reads never advances, but its records expire.
+        Map<TopicPartition, Long> starts = AdminCalls.listOffsets(admin, ends.keySet(), OffsetSpec.earliest());
+        return ends.entrySet().stream().anyMatch(end -> {
+            OffsetAndMetadata offset = committed.get(end.getKey());
+            return offset != null
+                    && Math.max(offset.offset(), starts.getOrDefault(end.getKey(), 0L))
+                            < end.getValue().offset();
+        });
+    }
+
+    /** One line for each partition: topic, topic id, partition, offset, metadata. */
+    private String format(Admin admin, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        Map<String, String> ids = topicIds(admin, offsets.keySet().stream().map(TopicPartition::topic));
+        Set<String> lines = new TreeSet<>();
+        offsets.forEach((partition, offset) -> lines.add(String.join(
+                " ",
+                partition.topic(),
+                ids.getOrDefault(partition.topic(), "deleted"),
+                Integer.toString(partition.partition()),
+                Long.toString(offset.offset()),
+                offset.metadata().replaceAll("\\R", ""))));
+        return String.join("\n", lines);
+    }
+
+    private Map<TopicPartition, OffsetAndMetadata> parse(Admin admin, @Nullable String text) {
+        List<String[]> rows = Stream.ofNullable(text)
+                .flatMap(String::lines)
+                .map(line -> line.split(" ", 5))
+                .toList();
+        Map<String, String> ids = topicIds(admin, rows.stream().map(row -> row[0]));
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        for (String[] row : rows) {
+            if (row[1].equals(ids.get(row[0]))) {
+                offsets.put(
+                        new TopicPartition(row[0], Integer.parseInt(row[2])),
+                        new OffsetAndMetadata(Long.parseLong(row[3]), row[4]));
+            }
+        }
+        return offsets;
+    }
+
+    private Map<String, String> topicIds(Admin admin, Stream<String> topics) {
+        return new TopicProvisioner(admin, config.kafka().bootstrapServers(), false).topicIds(topics.toList());
+    }
+
+    private boolean hasMembers(Admin admin, DescribeConsumerGroupsOptions options) {
+        var described = admin.describeConsumerGroups(List.of(group), options);
+        try {
+            return AdminCalls.await(described.all()).values().stream()
+                    .anyMatch(found -> !found.members().isEmpty());
+        } catch (GroupIdNotFoundException e) {
+            return false;
+        }
+    }
+
+    /** With a shorter retention, rows that finished after the checkpoint may be deleted already. */
+    private boolean rowsOutliveCheckpoints() {
+        Duration retention = config.retention().done();
+        return retention.isZero() || retention.compareTo(CheckpointWriter.INTERVAL.multipliedBy(6)) >= 0;
+    }
+
+    private boolean isRouter() {
+        return group.equals(config.namespace().routerApplicationId());
+    }
+
+    private Map<String, String> readStored() {
+        return new OperationsTopic(config).read(keyPrefix());
+    }
+
+    private String keyPrefix() {
+        return "offsets/" + group + "/";
+    }
+}

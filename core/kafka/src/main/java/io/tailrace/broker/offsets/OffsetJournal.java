@@ -1,0 +1,183 @@
+package io.tailrace.broker.offsets;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies the router's consumer offsets to a compacted topic, in the transaction that commits them. The router has no
+ * other protection against duplicates, so expired offsets must be restored exactly. Thread-safe.
+ */
+public final class OffsetJournal {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OffsetJournal.class);
+
+    private final TailraceConfig config;
+    private final TopicPartition journalPartition;
+    private volatile boolean writable;
+
+    /** Whether this router discarded the checkpoint and has not replaced it yet. */
+    private boolean checkpointDiscarded;
+
+    public OffsetJournal(TailraceConfig config) {
+        this.config = config;
+        this.journalPartition = new TopicPartition(config.namespace().routerApplicationId() + "-offsets", 0);
+    }
+
+    TopicPartition partition() {
+        return journalPartition;
+    }
+
+    /**
+     * Creates the topic if it is missing, as Kafka Streams does with changelogs. While it cannot be created or written,
+     * the router runs without journal and checkpoint. Call this periodically, because topic and rights can change.
+     */
+    public synchronized void ensure(Admin admin) {
+        OffsetCheckpoint checkpoint =
+                new OffsetCheckpoint(config, config.namespace().routerApplicationId());
+        TopicSpec spec = new TopicCatalog(config.topicNames(), config.topics())
+                .compactedSpec(
+                        journalPartition.topic(),
+                        TopicSpec.Cleanup.COMPACT,
+                        1,
+                        config.topics().maxMessageBytes());
+        try {
+            if (AdminCalls.describeExisting(admin, List.of(journalPartition.topic()))
+                    .isEmpty()) {
+                new TopicProvisioner(admin, config.kafka().bootstrapServers(), true).ensure(List.of(spec));
+            }
+            requireWriteAccess(admin);
+        } catch (StartRefused | TopicAuthorizationException e) {
+            if (writable || !checkpointDiscarded) {
+                // Discard before the first commit that the journal lacks.
+                checkpoint.discard(admin);
+                checkpointDiscarded = true;
+                writable = false;
+                LOG.warn(
+                        "The router cannot back up its offsets to topic {}, so they cannot be restored if Kafka expires them: {}{}",
+                        journalPartition.topic(),
+                        e.getMessage(),
+                        KafkaErrors.advice(e));
+            }
+            return;
+        }
+        writable = true;
+        if (checkpointDiscarded) {
+            checkpoint.save(admin);
+            checkpointDiscarded = false;
+        }
+    }
+
+    /** A user who may not write the journal cannot tell whether it is complete, so must not save or restore with it. */
+    private void requireWriteAccess(Admin admin) {
+        Set<String> topics = Set.of(journalPartition.topic());
+        var described = admin.describeTopics(topics, new DescribeTopicsOptions().includeAuthorizedOperations(true));
+        for (TopicDescription topic :
+                AdminCalls.await(described.allTopicNames()).values()) {
+            Set<AclOperation> allowed = topic.authorizedOperations();
+            if (allowed != null && !allowed.contains(AclOperation.WRITE)) {
+                throw new TopicAuthorizationException(topics);
+            }
+        }
+    }
+
+    /** Adds offsets to the producer's open transaction. A failure fails the commit. */
+    public void write(Producer<byte[], byte[]> producer, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        if (writable) {
+            offsets.forEach((input, offset) -> {
+                byte[] key = Bytes.utf8(input.topic() + " " + input.partition()).array();
+                byte[] value = Bytes.utf8(Long.toString(offset.offset())).array();
+                var unused = producer.send(
+                        new ProducerRecord<>(journalPartition.topic(), 0, key, value), (metadata, failure) -> {});
+            });
+        }
+    }
+
+    /** Returns the end offsets of the commands topic and the audit feed, which routers of every release write. */
+    Map<TopicPartition, OffsetAndMetadata> outputEnds(Admin admin) {
+        List<String> topics =
+                List.of(config.topicNames().commands(), config.topicNames().auditFeed());
+        List<TopicPartition> partitions = AdminCalls.listPartitions(
+                admin, AdminCalls.describeExisting(admin, topics).keySet());
+        Map<TopicPartition, OffsetAndMetadata> ends = new HashMap<>();
+        AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest())
+                .forEach((partition, end) -> ends.put(partition, new OffsetAndMetadata(end)));
+        return ends;
+    }
+
+    /** Returns the journal's last stable offset; empty if the topic is missing. */
+    Optional<OffsetAndMetadata> lastStableOffset(Admin admin) {
+        if (AdminCalls.describeExisting(admin, List.of(journalPartition.topic()))
+                .isEmpty()) {
+            return Optional.empty();
+        }
+        requireWriteAccess(admin);
+        var stable = admin.listOffsets(
+                Map.of(journalPartition, OffsetSpec.latest()), new ListOffsetsOptions(IsolationLevel.READ_COMMITTED));
+        return Optional.of(new OffsetAndMetadata(
+                AdminCalls.await(stable.partitionResult(journalPartition)).offset()));
+    }
+
+    /** Advances a checkpoint's offsets by all later commits. Returns false if the journal may lack some. */
+    boolean replay(Admin admin, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        OffsetAndMetadata from = offsets.remove(journalPartition);
+        boolean outputGrew = false;
+        for (var output : outputEnds(admin).entrySet()) {
+            OffsetAndMetadata saved = offsets.remove(output.getKey());
+            outputGrew |= output.getValue().offset() > (saved == null ? 0 : saved.offset());
+        }
+        try (TopicScanner scan = new TopicScanner(config.kafka(), Map.of())) {
+            if (from == null
+                    || scan.beginningOffsets(List.of(journalPartition)).getOrDefault(journalPartition, 0L)
+                            > from.offset()) {
+                return false;
+            }
+            Map<TopicPartition, Long> end =
+                    AdminCalls.listOffsets(admin, List.of(journalPartition), OffsetSpec.latest());
+            requireWriteAccess(admin);
+            if (outputGrew
+                    && end.containsValue(from.offset())
+                    && config.router().guarantee() == RouterConfig.Guarantee.EXACTLY_ONCE) {
+                return false; // A router may have run without the journal, as release 0.1.0 does.
+            }
+            Map<TopicPartition, Long> journaled = new HashMap<>();
+            scan.read(Map.of(journalPartition, from.offset()), end, OperationsTopic.READ_TIMEOUT, record -> {
+                String[] input = Bytes.of(record.key()).utf8().split(" ", -1);
+                journaled.put(
+                        new TopicPartition(input[0], Integer.parseInt(input[1])),
+                        Long.parseLong(Bytes.of(record.value()).utf8()));
+            });
+            // A checkpoint that was updated at a start can be ahead of the journal.
+            journaled.forEach((input, offset) -> offsets.computeIfPresent(
+                    input, (any, saved) -> offset > saved.offset() ? new OffsetAndMetadata(offset) : saved));
+            return true;
+        }
+    }
+}

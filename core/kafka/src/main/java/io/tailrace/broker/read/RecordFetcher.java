@@ -1,0 +1,87 @@
+package io.tailrace.broker.read;
+
+import io.tailrace.contract.config.KafkaConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/** Fetches individual committed records of a topic by partition and offset. Connects on first use. Not thread-safe. */
+public final class RecordFetcher implements AutoCloseable {
+
+    /** Only existing offsets are fetched, so a slower broker is treated as unavailable. */
+    private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(10);
+
+    private final KafkaConfig kafka;
+    private final String topic;
+
+    /** The end offset of each partition when it was first accessed. */
+    private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
+
+    private @Nullable TopicScanner scanner;
+
+    public RecordFetcher(KafkaConfig kafka, String topic) {
+        this.kafka = Objects.requireNonNull(kafka);
+        this.topic = Objects.requireNonNull(topic);
+    }
+
+    /**
+     * Fetches the record at an offset.
+     *
+     * @return empty if the topic has no committed record there
+     * @throws KafkaException if Kafka is unreachable
+     */
+    public Optional<ConsumerRecord<byte[], byte[]>> fetch(int partition, long offset) {
+        return fetch(partition, new TreeSet<>(List.of(offset))).stream().findFirst();
+    }
+
+    /**
+     * Fetches the records at the offsets, omitting offsets without a committed record.
+     *
+     * @throws KafkaException if Kafka is unreachable
+     */
+    public List<ConsumerRecord<byte[], byte[]>> fetch(int partition, SortedSet<Long> offsets) {
+        if (scanner == null) {
+            scanner = TopicScanner.forLookups(kafka);
+        }
+        TopicScanner scan = scanner;
+        TopicPartition topicPartition = new TopicPartition(topic, partition);
+        if (!scan.exists(topicPartition)) {
+            return List.of();
+        }
+        // The offsets may be past the end if the topic was recreated.
+        long end = endOffsets.computeIfAbsent(
+                topicPartition, any -> scan.endOffsets(List.of(topicPartition)).getOrDefault(topicPartition, 0L));
+        TreeSet<Long> remaining = new TreeSet<>(offsets.headSet(end));
+        List<ConsumerRecord<byte[], byte[]>> found = new ArrayList<>();
+        while (!remaining.isEmpty()) {
+            scan.read(
+                    Map.of(topicPartition, remaining.first()),
+                    Map.of(topicPartition, remaining.first() + 1),
+                    FETCH_TIMEOUT,
+                    record -> {
+                        if (remaining.remove(record.offset())) {
+                            found.add(record);
+                        }
+                    });
+            remaining.headSet(scan.position(topicPartition)).clear();
+        }
+        return found;
+    }
+
+    @Override
+    public void close() {
+        if (scanner != null) {
+            scanner.close();
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package io.tailrace.broker.topic;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import java.util.Collection;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+/**
+ * Checks at startup that the partition counts of Tailrace's own topics still map each key to the same partition.
+ *
+ * <p>Added partitions are accepted, because {@link KeyPartitions} keeps them empty. A changed {@code topics.partitions}
+ * would move keys, so the router stores the original count in the operations topic. Stateless.
+ *
+ * @param admin closed by the caller
+ */
+public record PartitionCountCheck(Admin admin, TailraceConfig config) {
+
+    private static final String COUNT_KEY = "partition-count";
+
+    /** Calls {@link TopicProvisioner#ensure(Collection, Collection)}, accepting added partitions if they are empty. */
+    public void ensureTopics(TopicProvisioner provisioner, List<TopicSpec> specs, List<TopicSpec> verifyOnly) {
+        List<TopicSpec> keyed = Stream.concat(specs.stream(), verifyOnly.stream())
+                .filter(spec -> !spec.allowsMorePartitions())
+                .toList();
+        Map<String, TopicSpec.ActualTopic> found = provisioner.describe(keyed);
+        IntSummaryStatistics counts = found.values().stream()
+                .mapToInt(TopicSpec.ActualTopic::partitions)
+                .summaryStatistics();
+        int configured = config.topics().partitions();
+        boolean hasAdded = counts.getMax() > configured;
+        // The provisioner reports a topic that has too few partitions.
+        if (hasAdded || counts.getMin() >= configured) {
+            int original = originalCount(counts.getMin()).orElse(configured);
+            if (original != configured) {
+                throw new StartRefused(("topics.partitions is %1$d, but this installation maps keys to %2$d partitions."
+                                + " Another count breaks the order of keys. Set topics.partitions to %2$d")
+                        .formatted(configured, original));
+            }
+        }
+        if (hasAdded) {
+            requireEmpty(found.keySet());
+        }
+        provisioner.ensure(
+                specs.stream().map(TopicSpec::allowingMorePartitions).toList(),
+                verifyOnly.stream().map(TopicSpec::allowingMorePartitions).toList());
+    }
+
+    /** Stores the configured partition count. The router calls this after it has verified its topics. */
+    public void storeCount() {
+        int count = config.topics().partitions();
+        if (!storedCount(config).equals(Optional.of(count))) {
+            new OperationsTopic(config).write("", Map.of(COUNT_KEY, Integer.toString(count)));
+        }
+    }
+
+    static Optional<Integer> storedCount(TailraceConfig config) {
+        try {
+            return new OperationsTopic(config).get(COUNT_KEY).map(Integer::valueOf);
+        } catch (UnknownTopicOrPartitionException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Returns the stored count or, because release 0.1.0 stored none, the count of the smallest topic. Empty if the
+     * user may not read the topics, as with an engine that may only write the operations topic.
+     */
+    private Optional<Integer> originalCount(int smallest) {
+        List<String> commands = List.of(config.topicNames().commands());
+        try {
+            return storedCount(config)
+                    .or(() -> AdminCalls.describeExisting(admin, commands).values().stream()
+                            .map(topic -> Math.min(smallest, topic.partitions().size()))
+                            .findAny());
+        } catch (TopicAuthorizationException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** @throws StartRefused if an added partition was written to */
+    public void requireEmpty(Collection<String> topics) {
+        int used = config.topics().partitions();
+        List<TopicPartition> added = AdminCalls.listPartitions(admin, topics).stream()
+                .filter(each -> each.partition() >= used)
+                .toList();
+        Map<TopicPartition, Long> ends = AdminCalls.listOffsets(admin, added, OffsetSpec.latest());
+        ends.values().removeIf(end -> end == 0);
+        if (!ends.isEmpty()) {
+            throw new StartRefused(("partitions %s hold records that are not read, because topics.partitions is %d."
+                            + " If it was lowered, set it back. Otherwise release 0.1.0 or another program wrote them:"
+                            + " stop all parts and delete those topics. For a raw topic, publish its unread rows again:"
+                            + " tailrace engine recover --from-table --since <time of the oldest unread row>")
+                    .formatted(ends.keySet(), used));
+        }
+    }
+}

@@ -1,0 +1,7 @@
+/**
+ * Defines, creates and checks Tailrace's topics, and keeps what must be remembered about them in the operations topic.
+ */
+@NullMarked
+package io.tailrace.broker.topic;
+
+import org.jspecify.annotations.NullMarked;

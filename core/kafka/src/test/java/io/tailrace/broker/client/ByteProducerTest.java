@@ -1,0 +1,109 @@
+package io.tailrace.broker.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.SenderPause;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+class ByteProducerTest {
+
+    @Test
+    void commitIncludesARecordThatTheNetworkThreadHasNotSeen(Stack stack) throws Exception {
+        String topic = stack.createTopic("rows", 1);
+        KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 60_000);
+        try {
+            producer.send(record(topic, "first")).get();
+            SenderPause.begin(producer);
+            Future<RecordMetadata> last = producer.send(record(topic, "last"));
+            producer.commitTransaction();
+
+            assertThat(last).isDone();
+            assertThat(TopicReader.on(stack.bootstrapServers()).awaitCount(2, Duration.ofSeconds(30), topic))
+                    .map(each -> TopicReader.text(each.value()))
+                    .containsExactly("first", "last");
+        } finally {
+            producer.close(Duration.ZERO);
+        }
+    }
+
+    @Test
+    void commitThrowsTheFailureOfARecord(Stack stack) throws Exception {
+        String topic = stack.createTopic("rows", 1);
+        KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 60_000);
+        try {
+            var unused = producer.send(record(topic, "x".repeat(2 << 20)));
+            assertThatThrownBy(producer::commitTransaction).isInstanceOf(RecordTooLargeException.class);
+        } finally {
+            producer.close(Duration.ZERO);
+        }
+    }
+
+    @Test
+    void flushThatDoesNotEndFailsTheCommit(Stack stack) throws Exception {
+        String topic = stack.createTopic("rows", 1);
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        try (KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 3_000)) {
+            try {
+                // The callback holds the network thread.
+                var unused = producer.send(record(topic, "first"), (metadata, failure) -> released.join());
+                assertThatThrownBy(producer::commitTransaction)
+                        .isInstanceOf(TimeoutException.class)
+                        .hasMessage("Kafka did not acknowledge the records of a transaction within 3000 ms");
+            } finally {
+                released.complete(null);
+            }
+        }
+    }
+
+    @Test
+    void producerThatHasAbortedNeitherFlushesNorBegins(Stack stack) throws Exception {
+        String topic = stack.createTopic("rows", 1);
+        try (KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 60_000)) {
+            producer.send(record(topic, "first")).get();
+            producer.abortTransaction();
+
+            assertThatThrownBy(producer::flush).hasMessageContaining("a transaction was aborted");
+            assertThatThrownBy(producer::beginTransaction).hasMessageContaining("a transaction was aborted");
+            assertThat(stack.reader().read(topic)).isEmpty();
+        }
+    }
+
+    private static KafkaProducer<byte[], byte[]> inTransaction(Stack stack, String topic, int maxBlockMillis) {
+        KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(Map.of(
+                ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, stack.bootstrapServers(),
+                ProducerConfig.TRANSACTIONAL_ID_CONFIG, topic,
+                ProducerConfig.MAX_BLOCK_MS_CONFIG, maxBlockMillis));
+        // A broker that has just started may need longer than the shortest limit.
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .ignoreException(TimeoutException.class)
+                .untilAsserted(producer::initTransactions);
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .ignoreException(TimeoutException.class)
+                .until(() -> !producer.partitionsFor(topic).isEmpty());
+        producer.beginTransaction();
+        return producer;
+    }
+
+    private static ProducerRecord<byte[], byte[]> record(String topic, String value) {
+        return new ProducerRecord<>(topic, Bytes.utf8(value).array());
+    }
+}
