@@ -7,7 +7,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.debezium.MovedTable;
 import io.tailrace.engine.source.MovedTables;
-import io.tailrace.operations.upkeep.StoppableSleep;
+import io.tailrace.operations.StoppableSleep;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.moved.MovedTableCheck;
 import io.tailrace.postgres.moved.MovedTableStatus;

@@ -5,7 +5,7 @@ import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.trace.RowProgress;
 import io.tailrace.operations.trace.RowTracer;
 import io.tailrace.operations.trace.WaitingKey;

@@ -6,7 +6,7 @@ import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.trace.RowTrace;
 import io.tailrace.operations.trace.RowTracer;
 import java.util.ArrayList;

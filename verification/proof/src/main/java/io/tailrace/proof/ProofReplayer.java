@@ -1,8 +1,8 @@
 package io.tailrace.proof;
 
-import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.replay.DeadLetterAdmin;
+import io.tailrace.operations.replay.Replay;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

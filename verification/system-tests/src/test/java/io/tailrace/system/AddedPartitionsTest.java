@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.replay.Replay;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;

@@ -11,7 +11,7 @@ import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.replay.Replay;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;

@@ -8,7 +8,7 @@ import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.replay.Replay;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.replay.Replay;
 import io.tailrace.system.TopicCollector.CollectedRecord;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -12,7 +12,7 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.replay.Replay;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;

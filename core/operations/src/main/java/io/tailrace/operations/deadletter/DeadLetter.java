@@ -60,17 +60,17 @@ public record DeadLetter(
         return DeadLetterIds.of(channel, rowId, headers);
     }
 
-    DeadLetter withKey(String other) {
+    public DeadLetter withKey(String other) {
         return new DeadLetter(channel, rowId, headers, value, partition, offset, writtenAtMs, other, payloadBytes);
     }
 
-    DeadLetter with(Headers otherHeaders, Bytes otherValue) {
+    public DeadLetter with(Headers otherHeaders, Bytes otherValue) {
         return new DeadLetter(
                 channel, rowId, otherHeaders, otherValue, partition, offset, writtenAtMs, key, payloadBytes);
     }
 
     /** Returns empty if the row id is not a UUID, in which case no table has the row. */
-    Optional<UUID> uuid() {
+    public Optional<UUID> uuid() {
         return OperatorDatabase.parseUuid(rowId);
     }
 
@@ -174,7 +174,7 @@ public record DeadLetter(
      * Returns the later of the failure time and the record timestamp, in epoch milliseconds. Retention counts from
      * here, because the row may have waited for weeks before it failed.
      */
-    long lastActivityMs() {
+    public long lastActivityMs() {
         return Math.max(
                 writtenAtMs,
                 failedAt().or(this::firstFailedAt).map(Instant::toEpochMilli).orElse(writtenAtMs));
@@ -193,7 +193,7 @@ public record DeadLetter(
     }
 
     /** Whether the original could not be parsed, so that the headers may be incomplete. */
-    boolean isMalformedRow() {
+    public boolean isMalformedRow() {
         return (Reason.of(reason()).filter(Reason.MALFORMED::equals).isPresent()
                         // For a command, the executor that rejects the row overwrites the stage.
                         && (channel.equals(Topics.COMMANDS)
@@ -202,12 +202,12 @@ public record DeadLetter(
     }
 
     /** Whether this is an action or reply that the router could not parse, rather than a row. */
-    boolean isControlRecord() {
+    public boolean isControlRecord() {
         return text(HeaderName.STAGE).equals("control");
     }
 
     /** Whether even the headers were too large, so that only the identifying ones were kept. */
-    boolean hasTruncatedHeaders() {
+    public boolean hasTruncatedHeaders() {
         // A row with a payload always has a content type.
         return payload() == Payload.OMITTED
                 && headers.text(HeaderName.CONTENT_TYPE).isEmpty();
@@ -218,12 +218,12 @@ public record DeadLetter(
         return payload() == Payload.OMITTED || headers.entries().stream().anyMatch(entry -> entry.value() == null);
     }
 
-    boolean isFromSubscription() {
+    public boolean isFromSubscription() {
         return !channel.equals(Topics.EVENTS) && !channel.equals(Topics.COMMANDS);
     }
 
     /** Whether a replay must restore omitted data. A subscription's executor reads it from the raw topic itself. */
-    boolean needsRestore() {
+    public boolean needsRestore() {
         return hasOmittedData() && !isFromSubscription();
     }
 

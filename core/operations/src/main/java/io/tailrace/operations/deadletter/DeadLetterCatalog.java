@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  */
 public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements RandomAccess {
 
-    static final DeadLetterCatalog EMPTY = new DeadLetterCatalog(List.of(), List.of());
+    public static final DeadLetterCatalog EMPTY = new DeadLetterCatalog(List.of(), List.of());
 
     private static final int MAX_RESULTS = 16;
 
@@ -96,7 +96,7 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
 
     /** Returns a catalog of the given letters. Only those that this catalog lacks are parsed. */
     @SuppressWarnings("ReferenceEquality") // Comparing the contents would read every dead letter.
-    DeadLetterCatalog updatedTo(List<DeadLetter> letters) {
+    public DeadLetterCatalog updatedTo(List<DeadLetter> letters) {
         if (letters == origin) {
             return this;
         }

@@ -97,7 +97,7 @@ public record DeadLetterFilter(
     }
 
     /** @throws OperationFailedException if a row id of this filter matches several dead letters */
-    void requireUnambiguous(List<DeadLetter> found) {
+    public void requireUnambiguous(List<DeadLetter> found) {
         found.stream().collect(Collectors.groupingBy(DeadLetter::rowId)).forEach((rowId, letters) -> {
             if (letters.size() > 1 && rowIds.contains(rowId)) {
                 throw new OperationFailedException(
@@ -108,7 +108,7 @@ public record DeadLetterFilter(
     }
 
     /** Matches exactly these dead letters, and no later one with the same row id. The list must not be empty. */
-    static DeadLetterFilter of(List<DeadLetter> letters) {
+    public static DeadLetterFilter of(List<DeadLetter> letters) {
         return ofRows(letters.stream().map(DeadLetter::letterId).collect(Collectors.toSet()));
     }
 

@@ -20,7 +20,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the dead letters of one channel in memory, without payloads. Each call reads only new records. Thread-safe. */
-final class DeadLetterIndex {
+public final class DeadLetterIndex {
 
     /** How long an index that did not fit stays unused. */
     private static final Duration RETRY_DELAY = Duration.ofMinutes(10);
@@ -44,7 +44,7 @@ final class DeadLetterIndex {
     private Instant retryAt = Instant.MIN;
 
     /** @param freeBytes the remaining heap budget, which the indexes of all channels share */
-    DeadLetterIndex(TailraceConfig config, String channel, AtomicLong freeBytes) {
+    public DeadLetterIndex(TailraceConfig config, String channel, AtomicLong freeBytes) {
         this.channel = channel;
         this.topic = new TopicFollower(config.kafka(), config.topicNames().deadLetters(channel), clock);
         this.freeBytes = freeBytes;

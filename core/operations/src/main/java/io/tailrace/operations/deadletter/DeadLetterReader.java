@@ -44,7 +44,7 @@ public final class DeadLetterReader {
         this(topic, channel, timeout, Optional.empty());
     }
 
-    DeadLetterReader(TailraceConfig config, String channel, Optional<DeadLetterIndex> index) {
+    public DeadLetterReader(TailraceConfig config, String channel, Optional<DeadLetterIndex> index) {
         this(
                 new CompactedTopicReader(config.kafka(), config.topicNames().deadLetters(channel)),
                 channel,
@@ -60,7 +60,7 @@ public final class DeadLetterReader {
         this.index = index;
     }
 
-    String channel() {
+    public String channel() {
         return channel;
     }
 
@@ -70,7 +70,7 @@ public final class DeadLetterReader {
     }
 
     /** Fetches the complete records, by letter id. Omits those that compaction has removed since the listing. */
-    Map<String, DeadLetter> fetch(RecordFetcher fetcher, List<DeadLetter> summaries) {
+    public Map<String, DeadLetter> fetch(RecordFetcher fetcher, List<DeadLetter> summaries) {
         Map<Integer, SortedSet<Long>> offsets = new HashMap<>();
         summaries.forEach(summary -> offsets.computeIfAbsent(summary.partition(), partition -> new TreeSet<>())
                 .add(summary.offset()));
@@ -81,9 +81,9 @@ public final class DeadLetterReader {
     }
 
     /** The selected dead letters without payloads, and the letter ids of the whole topic. */
-    record Snapshot(List<DeadLetter> selected, Set<String> letterIds) {}
+    public record Snapshot(List<DeadLetter> selected, Set<String> letterIds) {}
 
-    Snapshot snapshot(DeadLetterFilter filter) {
+    public Snapshot snapshot(DeadLetterFilter filter) {
         return indexed()
                 .map(all -> new Snapshot(
                         select(all, filter),
@@ -94,12 +94,12 @@ public final class DeadLetterReader {
                                 read(letter -> Optional.of(letter.letterId())).live((id, key) -> id))));
     }
 
-    Set<String> rowIds() {
+    public Set<String> rowIds() {
         return Set.copyOf(read(letter -> Optional.of(true)).live((any, key) -> DeadLetterIds.rowId(key)));
     }
 
     /** Returns the selected dead letters whose last failure and record timestamp are both before the given time. */
-    List<DeadLetter> olderThan(Instant before, DeadLetterFilter filter) {
+    public List<DeadLetter> olderThan(Instant before, DeadLetterFilter filter) {
         Predicate<DeadLetter> isOld = filter.matcher().and(letter -> letter.lastActivityMs() < before.toEpochMilli());
         DeadLetterLog<String> old =
                 read(letter -> Optional.of(letter).filter(isOld).map(DeadLetter::letterId));
@@ -116,7 +116,7 @@ public final class DeadLetterReader {
         return DeadLetterLog.read(topic, channel, timeout, live -> keep.apply(DeadLetter.of(channel, live)));
     }
 
-    Optional<List<DeadLetter>> indexed() {
+    public Optional<List<DeadLetter>> indexed() {
         return index.flatMap(letters -> letters.current(timeout));
     }
 

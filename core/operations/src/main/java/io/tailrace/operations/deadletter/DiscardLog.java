@@ -24,7 +24,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 public final class DiscardLog {
 
     /** The detail of letters that went with their subscription. One that is added again under that name starts anew. */
-    static final String FORGOTTEN = "subscription forgotten";
+    public static final String FORGOTTEN = "subscription forgotten";
 
     /** Longer than another writer's transaction may stay open. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
@@ -53,7 +53,7 @@ public final class DiscardLog {
     }
 
     /** The headers of a dead letter's record. */
-    static Headers headersOf(DeadLetter letter) {
+    public static Headers headersOf(DeadLetter letter) {
         return DeadLetterIds.identityHeaders(letter.headers()).with(HeaderName.CE_ID, letter.rowId());
     }
 

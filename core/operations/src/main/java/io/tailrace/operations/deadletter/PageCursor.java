@@ -14,16 +14,16 @@ import java.util.List;
  * An opaque cursor for paging through dead letters. It holds the sort key of a page's last dead letter, so it stays
  * valid when that one is removed.
  */
-record PageCursor(String source, String place, long writtenAtMs, String rowId) {
+public record PageCursor(String source, String place, long writtenAtMs, String rowId) {
 
     private static final String SEPARATOR = "\n";
 
-    static PageCursor of(DeadLetter letter) {
+    public static PageCursor of(DeadLetter letter) {
         return new PageCursor(
                 letter.source(), letter.place().map(Place::text).orElse(""), letter.writtenAtMs(), letter.key());
     }
 
-    static PageCursor parse(String text) {
+    public static PageCursor parse(String text) {
         try {
             String[] parts =
                     new String(Base64.getUrlDecoder().decode(text), StandardCharsets.UTF_8).split(SEPARATOR, 4);
@@ -36,13 +36,13 @@ record PageCursor(String source, String place, long writtenAtMs, String rowId) {
         }
     }
 
-    String encode() {
+    public String encode() {
         String parts = String.join(SEPARATOR, source, place, Long.toString(writtenAtMs), rowId);
         return Base64.getUrlEncoder().withoutPadding().encodeToString(parts.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns the part of a sorted list that follows this cursor. */
-    List<DeadLetter> remainderOf(List<DeadLetter> sorted) {
+    public List<DeadLetter> remainderOf(List<DeadLetter> sorted) {
         Headers headers = Headers.builder()
                 .put(HeaderName.CE_SOURCE, source)
                 .put(HeaderName.PLACE, place)

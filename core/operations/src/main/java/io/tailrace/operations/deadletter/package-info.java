@@ -1,6 +1,4 @@
-/**
- * Lists, replays, skips, discards and expires dead letters. {@code DeadLetterAdmin} is the entry point.
- */
+/** Reads, filters and groups dead letters. The package {@code replay} changes them. */
 @NullMarked
 package io.tailrace.operations.deadletter;
 

@@ -3,6 +3,7 @@ package io.tailrace.operations.status;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,9 +7,9 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DiscardLog;
+import io.tailrace.operations.replay.DeadLetterAdmin;
 import java.util.Set;
 import java.util.stream.Collectors;
 

@@ -8,7 +8,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
-import io.tailrace.operations.status.KafkaProgress;
+import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.trace.RowProgress.State;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;

@@ -1,5 +1,6 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.operations.StoppableSleep;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -2,6 +2,10 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.StoppableSleep;
+import io.tailrace.operations.progress.ConsumerLagCheck;
+import io.tailrace.operations.progress.EngineProgress;
+import io.tailrace.operations.progress.InFlightRows;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

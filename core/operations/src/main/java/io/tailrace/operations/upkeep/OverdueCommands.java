@@ -2,6 +2,8 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.DueOrder;
+import io.tailrace.operations.StoppableSleep;
+import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
 import java.sql.Connection;

@@ -2,6 +2,8 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.StoppableSleep;
+import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.operations.subscription.InboxEventLoader;
 import io.tailrace.operations.subscription.InboxRow;
 import io.tailrace.operations.subscription.RedeliveryWriter;

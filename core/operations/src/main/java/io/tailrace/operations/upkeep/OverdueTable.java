@@ -1,5 +1,7 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.operations.StoppableSleep;
+import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;

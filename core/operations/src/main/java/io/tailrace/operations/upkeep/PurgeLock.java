@@ -1,6 +1,7 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.StoppableSleep;
 import io.tailrace.postgres.AdvisoryLocks;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,5 +1,6 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.operations.StoppableSleep;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;

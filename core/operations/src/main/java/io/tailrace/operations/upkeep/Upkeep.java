@@ -12,6 +12,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.upkeep.UpkeepMetrics.Job;
 import java.sql.Connection;
 import java.sql.SQLException;

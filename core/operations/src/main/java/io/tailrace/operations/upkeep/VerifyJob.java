@@ -3,6 +3,7 @@ package io.tailrace.operations.upkeep;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Finding;
 import io.tailrace.operations.verify.Verdict;

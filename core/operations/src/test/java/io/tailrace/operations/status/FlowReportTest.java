@@ -11,6 +11,8 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.operations.progress.KafkaWatch;
 import io.tailrace.operations.status.FlowReport.Stage;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.testkit.MutableClock;

@@ -8,7 +8,7 @@ import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
-import io.tailrace.operations.deadletter.Replay.OperatorRequest;
+import io.tailrace.operations.replay.Replay.OperatorRequest;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;

@@ -28,7 +28,7 @@ import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
-import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.trace.RowProgress.State;
 import io.tailrace.router.OutboxRouter;
 import io.tailrace.router.lane.LaneCodec;

@@ -3,7 +3,9 @@ package io.tailrace.operations.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.testkit.RealParts;

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TableFixture;
-import io.tailrace.operations.upkeep.EngineProgress.ReadHorizon;
+import io.tailrace.operations.progress.EngineProgress;
+import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;

@@ -3,6 +3,7 @@ package io.tailrace.operations.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -25,7 +25,7 @@ import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorLog;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PauseAdmin.Pause;
-import io.tailrace.operations.status.KafkaProgress;
+import io.tailrace.operations.progress.KafkaProgress;
 import j2html.tags.DomContent;
 import java.time.Instant;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.operations.deadletter.Replay;
+import io.tailrace.operations.replay.Replay;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.proof.ProofProcess;

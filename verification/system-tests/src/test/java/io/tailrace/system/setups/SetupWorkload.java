@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
-import io.tailrace.operations.deadletter.DeadLetterAdmin;
+import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.testkit.TopicReader;
 import java.io.IOException;
 import java.sql.SQLException;

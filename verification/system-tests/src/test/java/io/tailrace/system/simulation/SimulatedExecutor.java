@@ -13,7 +13,7 @@ import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.DueRecord;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.reply.ExecutorReply;
-import io.tailrace.operations.upkeep.InFlightRows;
+import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import io.tailrace.system.simulation.SimulationStep.Execute.End;
 import java.sql.Connection;

@@ -1,0 +1,199 @@
+package io.tailrace.operations.progress;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperatorDatabase;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+/**
+ * Checks whether the router and executors have consumed all records written before a given time. A record's timestamp
+ * is never later than its write, so all such records precede the offset that Kafka returns for that time.
+ */
+public final class ConsumerLagCheck {
+
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+
+    /** Allows open transactions to end and their markers to be written. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+
+    /** @param hasMetadata whether the group's offset metadata lists unfinished records */
+    private record ConsumerGroup(String name, String group, List<String> topics, boolean hasMetadata) {}
+
+    /**
+     * The result of a consumer lag check.
+     *
+     * @param lag describes the lag, for the log; empty if all groups have caught up
+     * @param inFlight the rows that were consumed but are not finished
+     */
+    public record LagResult(Optional<String> lag, InFlightRows inFlight) {
+
+        public static LagResult lagging(String lag) {
+            return new LagResult(Optional.of(lag), InFlightRows.NONE);
+        }
+    }
+
+    private final TailraceConfig config;
+    private final ConsumerGroup router;
+    private final ConsumerGroup executor;
+
+    /** @param channel commands or a subscription; for a subscription, only the retry and redelivery topics are checked */
+    public ConsumerLagCheck(TailraceConfig config, String channel) {
+        Topics topics = config.topicNames();
+        boolean isCommands = channel.equals(Topics.COMMANDS);
+        this.config = config;
+        this.router = new ConsumerGroup(
+                "router",
+                config.namespace().routerApplicationId(),
+                isCommands ? List.of(topics.rawCommands(), topics.retry(channel)) : List.of(topics.retry(channel)),
+                false);
+        this.executor = new ConsumerGroup(
+                "executor",
+                config.namespace().executorGroup(channel, config.source().name()),
+                isCommands
+                        ? List.of(topics.commands(), topics.redelivery(channel))
+                        : List.of(topics.redelivery(channel)),
+                true);
+    }
+
+    /** @param instantMs in epoch milliseconds */
+    public LagResult check(long instantMs) {
+
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            // The router has no unfinished records below its committed offset.
+            LagResult routed = check(admin, router, instantMs);
+            return routed.lag().isPresent() ? routed : check(admin, executor, instantMs);
+        } catch (UnknownTopicOrPartitionException e) {
+            return LagResult.lagging("a topic is missing: " + e.getMessage());
+        }
+    }
+
+    /**
+     * Records below the read offset in the metadata are finished, except for the listed keys. Records that did not fit
+     * into the metadata count as unread.
+     */
+    private LagResult check(Admin admin, ConsumerGroup reader, long instantMs) {
+        Map<TopicPartition, Long> target = targetOffsets(admin, reader.topics(), instantMs);
+        target.keySet()
+                .removeIf(partition -> partition.partition() >= config.topics().partitions());
+        Map<TopicPartition, OffsetAndMetadata> committed = AdminCalls.committedOffsets(admin, reader.group());
+        Map<TopicPartition, Long> readOffsets = new HashMap<>();
+        Map<TopicPartition, List<Long>> unfinishedOffsets = new HashMap<>();
+        for (Map.Entry<TopicPartition, Long> each : target.entrySet()) {
+            OffsetAndMetadata position = committed.get(each.getKey());
+            if (position == null) {
+                return LagResult.lagging(
+                        "the %s has no committed offset for %s".formatted(reader.name(), each.getKey()));
+            }
+            OffsetMetadata metadata = reader.hasMetadata()
+                    ? OffsetMetadata.parse(position.offset(), position.metadata())
+                    : OffsetMetadata.offsetOnly(position.offset());
+            if (metadata.readUpTo() < each.getValue()) {
+                readOffsets.put(each.getKey(), metadata.readUpTo());
+            }
+            List<Long> open = metadata.unfinished().stream()
+                    .filter(offset -> offset < each.getValue())
+                    .toList();
+            if (!open.isEmpty()) {
+                unfinishedOffsets.put(each.getKey(), open);
+            }
+        }
+        Optional<TopicPartition> lag =
+                readOffsets.isEmpty() ? Optional.empty() : findLaggingPartition(readOffsets, target);
+        if (lag.isPresent()) {
+            return LagResult.lagging("the %s is lagging on %s at offset %d"
+                    .formatted(reader.name(), lag.get(), readOffsets.getOrDefault(lag.get(), 0L)));
+        }
+        return readUnfinished(unfinishedOffsets)
+                .map(inFlight -> new LagResult(Optional.empty(), inFlight))
+                .orElseGet(() -> LagResult.lagging("cannot read the unfinished records of the %s: %s"
+                        .formatted(reader.name(), unfinishedOffsets.keySet())));
+    }
+
+    /** Returns the offset that a group must have reached in each partition. */
+    private static Map<TopicPartition, Long> targetOffsets(Admin admin, List<String> topics, long instantMs) {
+        List<TopicPartition> partitions = AdminCalls.listPartitions(admin, topics);
+        var target = AdminCalls.listOffsets(admin, partitions, OffsetSpec.forTimestamp(instantMs));
+        target.values().removeIf(offset -> offset < 0);
+        AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest()).forEach(target::putIfAbsent);
+        return target;
+    }
+
+    /** The keys and ids of the records at these offsets; empty if one of them cannot be read. */
+    private Optional<InFlightRows> readUnfinished(Map<TopicPartition, List<Long>> unfinishedOffsets) {
+        Set<String> keys = new HashSet<>();
+        List<UUID> ids = new ArrayList<>();
+        for (var each : unfinishedOffsets.entrySet()) {
+            try (RecordFetcher records =
+                    new RecordFetcher(config.kafka(), each.getKey().topic())) {
+                for (var record : records.fetch(each.getKey().partition(), new TreeSet<>(each.getValue()))) {
+                    Headers headers = KafkaHeaders.fromKafka(record.headers());
+                    headers.text(HeaderName.CE_PARTITIONKEY).ifPresent(keys::add);
+                    headers.text(HeaderName.CE_ID)
+                            .flatMap(OperatorDatabase::parseUuid)
+                            .ifPresent(ids::add);
+                }
+            } catch (TimeoutException e) {
+                return Optional.empty();
+            }
+        }
+        int target = unfinishedOffsets.values().stream().mapToInt(List::size).sum();
+        return ids.size() == target ? Optional.of(new InFlightRows(keys, Set.copyOf(ids))) : Optional.empty();
+    }
+
+    /**
+     * Finds a partition with an unread record before its target offset. Comparing offsets is not enough, because a
+     * group does not commit past the last transaction marker of an idle topic.
+     */
+    private Optional<TopicPartition> findLaggingPartition(
+            Map<TopicPartition, Long> readOffsets, Map<TopicPartition, Long> target) {
+        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
+
+        // Retention may have deleted the committed offset. Deleted records and markers are not lag.
+        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
+            consumer.assign(readOffsets.keySet());
+            readOffsets.forEach(consumer::seek);
+            long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
+            List<TopicPartition> open = new ArrayList<>(readOffsets.keySet());
+            while (!open.isEmpty()) {
+                if (System.nanoTime() - deadline > 0) {
+                    return Optional.of(open.get(0));
+                }
+                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
+                    TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+                    if (record.offset() < target.getOrDefault(partition, 0L)) {
+                        return Optional.of(partition);
+                    }
+                }
+                open.removeIf(partition -> consumer.position(partition) >= target.getOrDefault(partition, 0L));
+            }
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,158 @@
+package io.tailrace.operations.progress;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.OperationFailedException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads pipeline status from Kafka repeatedly and cheaply: it shares an admin client and skips unchanged topics. Calls
+ * throw {@link OperationFailedException} if Kafka fails. Thread-safe.
+ */
+public final class KafkaWatch implements AutoCloseable {
+
+    /** An unused watch holds no connection after this time, and the next client reads rotated credentials. */
+    private static final Duration CLIENT_LIFETIME = Duration.ofMinutes(1);
+
+    /** End offsets do not show that records were deleted from the start of a topic. */
+    private static final Duration MAX_REUSE = Duration.ofMinutes(1);
+
+    private final TailraceConfig config;
+    private final KafkaConfig kafka;
+    private final Clock clock;
+    private final ScheduledExecutorService timer = Daemons.timer("tailrace-kafka-watch", 1);
+    private @Nullable Client current;
+
+    /** Being the current client counts as one use. */
+    private static final class Client {
+        private final Admin admin;
+        private final AtomicInteger uses = new AtomicInteger(1);
+
+        Client(Admin admin) {
+            this.admin = admin;
+        }
+
+        void release() {
+            if (uses.decrementAndGet() == 0) {
+                admin.close(Duration.ZERO);
+            }
+        }
+    }
+
+    private record Version(Uuid topicId, Map<TopicPartition, Long> ends) {}
+
+    private record Result<T>(T value, Version version, Instant expiresAt) {}
+
+    /** Does not connect yet. */
+    public KafkaWatch(TailraceConfig config, Clock clock) {
+        this.config = config;
+        this.kafka = KafkaProgress.withTimeouts(config);
+        this.clock = clock;
+    }
+
+    public KafkaProgress progress() {
+        return call(admin -> KafkaProgress.read(config, admin, clock));
+    }
+
+    /**
+     * Returns a read that gives its last result again while the topic has no new record.
+     *
+     * @param read must read the topic up to its high watermark
+     * @param isReusable false for a result that changes with time alone
+     */
+    public <T> Supplier<T> onChange(String topic, Supplier<T> read, Predicate<T> isReusable) {
+        AtomicReference<Optional<Result<T>>> last = new AtomicReference<>(Optional.empty());
+        return () -> {
+            // Taken first, so that a record that arrives during the read causes another.
+            Optional<Version> version = call(admin -> version(admin, topic));
+            Instant now = clock.instant();
+            return last.get()
+                    .filter(result -> version.equals(Optional.of(result.version())) && now.isBefore(result.expiresAt()))
+                    .map(Result::value)
+                    .filter(isReusable)
+                    .orElseGet(() -> {
+                        T value = read.get();
+                        last.set(version.map(seen -> new Result<>(value, seen, now.plus(MAX_REUSE))));
+                        return value;
+                    });
+        };
+    }
+
+    private static Optional<Version> version(Admin admin, String topic) {
+        return AdminCalls.describeExisting(admin, List.of(topic)).values().stream()
+                .findAny()
+                .map(found -> {
+                    List<TopicPartition> partitions = found.partitions().stream()
+                            .map(each -> new TopicPartition(topic, each.partition()))
+                            .toList();
+                    return new Version(found.topicId(), AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest()));
+                });
+    }
+
+    private <T> T call(Function<Admin, T> work) {
+        try {
+            Client client = acquire();
+            try {
+                return work.apply(client.admin);
+            } catch (KafkaException e) {
+                retire(client);
+                throw e;
+            } finally {
+                client.release();
+            }
+        } catch (KafkaException e) {
+            throw new OperationFailedException(KafkaErrors.describe(e, kafka));
+        }
+    }
+
+    private synchronized Client acquire() {
+        if (timer.isShutdown()) {
+            throw new OperationFailedException("cannot read the status: the connection to Kafka is closed");
+        }
+        Client client = current == null ? connect() : current;
+        client.uses.incrementAndGet();
+        current = client;
+        return client;
+    }
+
+    private Client connect() {
+        Client client = new Client(KafkaClients.admin(kafka));
+        var unused = timer.schedule(() -> retire(client), CLIENT_LIFETIME.toSeconds(), TimeUnit.SECONDS);
+        return client;
+    }
+
+    private synchronized void retire(Client client) {
+        if (client.equals(current)) {
+            current = null;
+            client.release();
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        timer.shutdownNow();
+        Optional.ofNullable(current).ifPresent(this::retire);
+    }
+}

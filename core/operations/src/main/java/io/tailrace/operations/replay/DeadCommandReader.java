@@ -1,0 +1,107 @@
+package io.tailrace.operations.replay;
+
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.replay.Replay.NewerCount;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Reads the state of the command rows that belong to dead letters, and counts the newer rows that have completed. Takes no locks. */
+final class DeadCommandReader {
+
+    /**
+     * Detects a locked row without locking it: xmax is the locking transaction, which holds a lock on its own id while
+     * it runs.
+     */
+    private static final String SELECT_STATUSES = """
+            SELECT c.id, CASE
+                WHEN c.status <> 'DEAD' THEN c.status
+                WHEN c.xmax IN (SELECT l.transactionid FROM pg_locks l WHERE l.transactionid IS NOT NULL AND l.granted)
+                    THEN 'DEAD_AND_TAKEN'
+                WHEN EXISTS (SELECT FROM %1$s p WHERE %2$s = %3$s
+                        AND p.status = 'PENDING' AND p.dedup_key IS NOT NULL)
+                    THEN 'DEAD_AND_FOLLOWED'
+                ELSE 'DEAD' END
+            FROM %1$s c WHERE c.id = ANY (?)""";
+
+    /** An upgraded installation indexes the dedup_key with md5 until its keys are rebuilt. */
+    private static final String HAS_MD5_INDEX =
+            "SELECT true FROM pg_index WHERE indrelid = ?::regclass AND pg_get_expr(indexprs, indrelid) LIKE '%md5%dedup_key%'";
+
+    /**
+     * A row that succeeded on its first run has no place. It counts as newer if it completed after the dead row failed,
+     * because older rows had to finish first. Scans the table, because an index for this would slow every insert.
+     */
+    private static final String COUNT_NEWER = """
+            SELECT d.id, count(n.id) FROM %1$s d
+            LEFT JOIN %1$s n ON n.ordering_key = d.ordering_key AND n.id <> d.id AND n.status = 'COMPLETED'
+                AND (n.place > d.place OR n.place IS NULL AND n.completed_at > d.failed_at)
+            WHERE d.id = ANY (?) AND d.ordering_key IS NOT NULL GROUP BY d.id""";
+
+    /** Bounds the table scan. After a timeout the count is reported as incomplete. */
+    private static final String SET_TIMEOUT = "SET LOCAL statement_timeout = '10s'";
+
+    private static final String QUERY_CANCELED = "57014";
+
+    private final OperatorDatabase database;
+    private final String table;
+    private final String newer;
+
+    DeadCommandReader(SourceConfig source) {
+        this.database = new OperatorDatabase(source);
+        this.table = source.tables().qualified(source.tables().internalCommand());
+        this.newer = COUNT_NEWER.formatted(table);
+    }
+
+    /** Returns the status by row id. Deleted rows are omitted. */
+    Map<UUID, CommandRowStatus> statuses(List<DeadLetter> letters) {
+        Object[] ids =
+                letters.stream().flatMap(letter -> letter.uuid().stream()).toArray();
+        if (ids.length == 0) {
+            return Map.of();
+        }
+        return database.read("reading commands", connection -> {
+            Array idArray = connection.createArrayOf("uuid", ids);
+            boolean md5 = Sql.isTrue(connection, HAS_MD5_INDEX, table);
+            String statuses = SELECT_STATUSES.formatted(table, indexedKey("p", md5), indexedKey("c", md5));
+            return Sql.map(
+                    connection, statuses, UUID.class, row -> CommandRowStatus.valueOf(row.getString(2)), idArray);
+        });
+    }
+
+    private static String indexedKey(String row, boolean md5) {
+        return md5
+                ? "md5(" + row + ".dedup_key)"
+                : "sha256(decode(replace(" + row + ".dedup_key, chr(92), repeat(chr(92), 2)), 'escape'))";
+    }
+
+    /** Counts the newer completed rows of each row's key, by row id. Rows without a key are omitted. */
+    Map<UUID, NewerCount> countNewer(Stream<DeadLetter> letters) {
+        Set<UUID> ids = letters.filter(letter -> letter.orderingKey().isPresent())
+                .flatMap(letter -> letter.uuid().stream())
+                .collect(Collectors.toSet());
+        if (ids.isEmpty()) {
+            return Map.of();
+        }
+        return database.read("counting newer commands", connection -> {
+            Sql.run(connection, SET_TIMEOUT);
+            try {
+                Array idArray = connection.createArrayOf("uuid", ids.toArray());
+                return Sql.map(connection, newer, UUID.class, row -> new NewerCount(row.getLong(2), true), idArray);
+            } catch (SQLException e) {
+                if (!QUERY_CANCELED.equals(e.getSQLState())) {
+                    throw e;
+                }
+                return ids.stream().collect(Collectors.toMap(id -> id, id -> new NewerCount(0, false)));
+            }
+        });
+    }
+}

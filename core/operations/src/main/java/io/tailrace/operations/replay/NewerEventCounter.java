@@ -1,0 +1,229 @@
+package io.tailrace.operations.replay;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.lanes.LaneChangelogReader;
+import io.tailrace.operations.lanes.LaneChangelogReader.Deadline;
+import io.tailrace.operations.lanes.LaneChangelogReader.SourceKey;
+import io.tailrace.operations.replay.Replay.NewerCount;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Counts the newer events of a key that were delivered while an older event was a dead letter.
+ *
+ * <p>Scans the raw topic from the oldest dead letter to the router's committed offset. An event counts as delivered
+ * unless it is a dead letter or waits in the router's lane, so discarded events count too. Read-only. Not thread-safe.
+ */
+final class NewerEventCounter {
+
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+
+    /** For all partitions together. After a timeout the counts are lower bounds. */
+    private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(30);
+
+    private final TailraceConfig config;
+    private final String group;
+    private final String rawTopic;
+
+    NewerEventCounter(TailraceConfig config) {
+        this.config = config;
+        this.group = config.namespace().routerApplicationId();
+        this.rawTopic = config.topicNames().rawEvents();
+    }
+
+    /**
+     * Returns the counts by {@link DeadLetter#key()}. Rows without an ordering key are omitted.
+     *
+     * @param deadLetterIds the letter ids of all dead letters in the topic
+     */
+    Map<String, NewerCount> count(List<DeadLetter> letters, Set<String> deadLetterIds) {
+        List<DeadLetter> keyed = letters.stream()
+                .filter(letter -> letter.channel().equals(Topics.EVENTS)
+                        && letter.orderingKey().isPresent()
+                        && letter.place().isPresent())
+                .toList();
+        if (keyed.isEmpty()) {
+            return Map.of();
+        }
+
+        try (KafkaConsumer<byte[], byte[]> consumer = LaneChangelogReader.createConsumer(config.kafka())) {
+            int partitions = KeyPartitions.originalCount(
+                    config, consumer.partitionsFor(rawTopic).size());
+            Map<Integer, List<DeadLetter>> byPartition = new TreeMap<>();
+            keyed.forEach(letter -> byPartition
+                    .computeIfAbsent(partitionOf(letter, partitions), any -> new ArrayList<>())
+                    .add(letter));
+            Map<TopicPartition, Long> routerOffsets = routerOffsets();
+            Deadline deadline = new Deadline(SCAN_TIMEOUT);
+            Map<String, NewerCount> newer = new HashMap<>();
+            byPartition.forEach((partition, partitionLetters) -> {
+                long end = routerOffsets.getOrDefault(new TopicPartition(rawTopic, partition), 0L);
+                newer.putAll(count(consumer, partition, partitionLetters, end, deadLetterIds, deadline));
+            });
+            return newer;
+        }
+    }
+
+    private Map<String, NewerCount> count(
+            KafkaConsumer<byte[], byte[]> consumer,
+            int partition,
+            List<DeadLetter> letters,
+            long end,
+            Set<String> deadLetterIds,
+            Deadline deadline) {
+        LaneChangelogReader waiting = new LaneChangelogReader(Topics.EVENTS);
+        boolean isComplete = waiting.read(
+                consumer, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), partition), deadline);
+        Tally tally = new Tally(letters, deadLetterIds, waiting);
+        TopicPartition from = new TopicPartition(rawTopic, partition);
+        // The client logs a warning for each offset of a partition that is not assigned.
+        consumer.assign(List.of(from));
+        long logStart = consumer.beginningOffsets(List.of(from)).getOrDefault(from, 0L);
+        long first =
+                letters.stream().mapToLong(letter -> offset(letter) + 1).min().orElse(0);
+        // In a recreated topic every record is newer, so read from the start.
+        boolean isRecreated = end < first;
+        long start = isRecreated ? logStart : Math.max(logStart, first);
+        isComplete &= scan(consumer, from, start, end, tally, deadline);
+        tally.accumulate();
+        Map<String, NewerCount> newer = new HashMap<>();
+        for (DeadLetter letter : letters) {
+            boolean isTrimmed = !isRecreated && offset(letter) + 1 < logStart;
+            newer.put(letter.key(), new NewerCount(tally.newerThan(letter), isComplete && !isTrimmed));
+        }
+        return newer;
+    }
+
+    /** The partition must be assigned. */
+    private static boolean scan(
+            KafkaConsumer<byte[], byte[]> consumer,
+            TopicPartition partition,
+            long start,
+            long end,
+            Tally tally,
+            Deadline deadline) {
+        if (start >= end) {
+            return true;
+        }
+        consumer.seek(partition, start);
+        while (consumer.position(partition) < end) {
+            if (deadline.isExpired()) {
+                return false;
+            }
+            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
+                if (record.offset() < end) {
+                    tally.add(record);
+                }
+            }
+        }
+        return true;
+    }
+
+    private Map<TopicPartition, Long> routerOffsets() {
+        Map<TopicPartition, Long> routerOffsets = new HashMap<>();
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            AdminCalls.committedOffsets(admin, group)
+                    .forEach((partition, offset) -> routerOffsets.put(partition, offset.offset()));
+        }
+        return routerOffsets;
+    }
+
+    /** Returns the partition of the ordering key, as all Tailrace producers compute it. */
+    static int partitionOf(DeadLetter letter, int partitions) {
+        byte[] key = Bytes.utf8(letter.orderingKey().orElse("")).array();
+        return KeyPartitions.partitionFor(key, partitions);
+    }
+
+    static SourceKey keyOf(DeadLetter letter) {
+        return new SourceKey(letter.source(), letter.orderingKey().orElse(""));
+    }
+
+    private static long offset(DeadLetter letter) {
+        return letter.place().map(Place::offset).orElse(0L);
+    }
+
+    /** Accumulates the number of newer delivered events for each dead letter. */
+    private static final class Tally {
+
+        /** By key and place of a dead letter: the number of rows between it and the key's next dead letter. */
+        private final Map<SourceKey, NavigableMap<Place, Long>> counts = new HashMap<>();
+
+        private final Set<String> deadLetterIds;
+        private final LaneChangelogReader waiting;
+
+        Tally(List<DeadLetter> letters, Set<String> deadLetterIds, LaneChangelogReader waiting) {
+            this.deadLetterIds = deadLetterIds;
+            this.waiting = waiting;
+            for (DeadLetter letter : letters) {
+                letter.place()
+                        .ifPresent(place -> counts.computeIfAbsent(keyOf(letter), any -> new TreeMap<>())
+                                .put(place, 0L));
+            }
+        }
+
+        void add(ConsumerRecord<byte[], byte[]> record) {
+            Headers headers = KafkaHeaders.fromKafka(record.headers());
+            Optional<String> orderingKey = headers.text(HeaderName.CE_PARTITIONKEY);
+            Optional<Place> place = Place.parse(headers.text(HeaderName.SEQ).orElse("") + ":" + record.offset());
+            boolean isEvent = headers.kind().filter(RecordKind.EVENT::equals).isPresent();
+            if (!isEvent || orderingKey.isEmpty() || place.isEmpty()) {
+                return;
+            }
+            SourceKey key = new SourceKey(headers.text(HeaderName.CE_SOURCE).orElse(""), orderingKey.get());
+            NavigableMap<Place, Long> letters = counts.get(key);
+            if (letters == null
+                    || deadLetterIds.contains(DeadLetterIds.of(
+                            Topics.EVENTS,
+                            headers.text(HeaderName.CE_ID).orElse(""),
+                            headers.with(HeaderName.SEQ, place.get().text())))
+                    || waiting.contains(key, place.get())) {
+                return;
+            }
+            Place older = letters.lowerKey(place.get());
+            if (older != null) {
+                letters.merge(older, 1L, Long::sum);
+            }
+        }
+
+        /** Ends the scan: adds to each count those of the key's later dead letters. */
+        void accumulate() {
+            for (NavigableMap<Place, Long> letters : counts.values()) {
+                long sum = 0;
+                for (Map.Entry<Place, Long> count : letters.descendingMap().entrySet()) {
+                    sum += count.getValue();
+                    count.setValue(sum);
+                }
+            }
+        }
+
+        long newerThan(DeadLetter letter) {
+            NavigableMap<Place, Long> letters = counts.get(keyOf(letter));
+            Optional<Place> place = letter.place();
+            return letters == null || place.isEmpty() ? 0 : letters.getOrDefault(place.get(), 0L);
+        }
+    }
+}

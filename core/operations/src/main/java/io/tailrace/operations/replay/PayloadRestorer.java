@@ -1,0 +1,278 @@
+package io.tailrace.operations.replay;
+
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.WireSize;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.replay.Replay.LetterResult;
+import io.tailrace.operations.replay.Replay.Outcome;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores the payload and secret headers that were omitted from an event's dead letter, so that it can be replayed.
+ * They are omitted when the row is too large or has secrets. Reads the outbox table, falls back to the raw topic, and
+ * checks that the result fits the topics. One instance per replay. Not thread-safe.
+ */
+final class PayloadRestorer implements AutoCloseable {
+
+    /**
+     * Matches name, key and tenant as well as the id. Applications choose ids and headers expose them, so an id alone
+     * must not give access to a payload.
+     */
+    private static final String MATCHING_ROWS = """
+            FROM unnest(?::text[], ?::uuid[], ?::text[], ?::text[], ?::text[]) l (letter, id, name, key, tenant)
+            JOIN %s t ON t.id = l.id AND t.event_name = l.name
+                AND t.ordering_key IS NOT DISTINCT FROM l.key AND t.tenant_id IS NOT DISTINCT FROM l.tenant""";
+
+    private static final String SIZES =
+            "SELECT l.letter, count(*), max(coalesce(octet_length(t.payload::text), octet_length(t.payload_binary), 0)) "
+                    + MATCHING_ROWS + " GROUP BY l.letter";
+
+    private static final String CONTENT =
+            "SELECT l.letter, t.payload::text, t.payload_binary, t.headers::text " + MATCHING_ROWS;
+
+    private static final List<HeaderName> IDENTITY = List.of(
+            HeaderName.CE_ID,
+            HeaderName.CE_SOURCE,
+            HeaderName.CE_TYPE,
+            HeaderName.CE_PARTITIONKEY,
+            HeaderName.CE_TENANTID);
+
+    /** @param isRaw whether the payload is in the raw topic, where the offset distinguishes rows that share an id */
+    private record PayloadLookup(int rows, int payloadBytes, boolean isRaw) {}
+
+    private final TailraceConfig config;
+
+    /** By {@code ce_source}. */
+    private final Map<String, SourceConfig> sources = new LinkedHashMap<>();
+
+    private final Map<String, PayloadLookup> lookups = new HashMap<>();
+
+    private final RecordFetcher raw;
+
+    /** Database error messages by {@code ce_source}. */
+    private final Map<String, String> sourceErrors = new HashMap<>();
+
+    private String topicSizeError = "";
+
+    PayloadRestorer(TailraceConfig config) {
+        this.config = config;
+        this.raw = new RecordFetcher(config.kafka(), config.topicNames().rawEvents());
+        config.eachSource().forEach(sourceConfig -> sources.put(sourceConfig.ceSource(), sourceConfig.source()));
+    }
+
+    /**
+     * Looks up the location and size of omitted payloads. A database failure affects only the dead letters that need
+     * that database.
+     */
+    void lookUp(List<DeadLetter> letters) {
+        lookups.clear();
+        sourceErrors.clear();
+        Map<String, List<DeadLetter>> bySource = letters.stream()
+                .filter(letter -> letter.needsRestore() && sources.containsKey(letter.source()))
+                .collect(Collectors.groupingBy(DeadLetter::source));
+        topicSizeError =
+                bySource.isEmpty() ? "" : checkTopicSizes(letters.get(0).channel());
+        Set<String> sharedIds = letters.stream()
+                .filter(letter -> !letter.key().equals(letter.rowId()))
+                .map(DeadLetter::rowId)
+                .collect(Collectors.toSet());
+        bySource.forEach((source, sourceLetters) -> {
+            try {
+                lookups.putAll(queryOutbox(
+                        SIZES, sourceLetters, row -> new PayloadLookup(row.getInt(2), row.getInt(3), false)));
+            } catch (OperationFailedException e) {
+                sourceErrors.put(source, String.valueOf(e.getMessage()));
+                return;
+            }
+            for (DeadLetter letter : sourceLetters) {
+                if (lookupOf(letter).rows() != 1 || sharedIds.contains(letter.rowId())) {
+                    readRawTopic(letter)
+                            .ifPresent(event ->
+                                    lookups.put(letter.key(), new PayloadLookup(1, event.payloadBytes(), true)));
+                }
+            }
+        });
+    }
+
+    /** Returns the size of the payload that a replay would write. */
+    long replayBytes(DeadLetter letter) {
+        return (long) letter.payloadBytes() + lookupOf(letter).payloadBytes();
+    }
+
+    /** Decides from the last {@link #lookUp} whether the dead letter can be replayed. */
+    LetterResult evaluate(DeadLetter letter) {
+        LetterResult replayable = new LetterResult(letter, Outcome.WOULD_REPLAY);
+        return letter.needsRestore()
+                ? refusal(letter, lookupOf(letter).payloadBytes()).orElse(replayable)
+                : replayable;
+    }
+
+    /**
+     * Returns the dead letter with its payload, or empty if the payload has become unavailable or too large since
+     * {@link #lookUp}.
+     */
+    Optional<DeadLetter> restore(DeadLetter letter) {
+        if (!letter.needsRestore()) {
+            return Optional.of(letter);
+        }
+        Map<String, Optional<StoredEvent>> rows =
+                lookupOf(letter).isRaw() ? Map.of() : queryOutbox(CONTENT, List.of(letter), StoredEvent::of);
+        return rows.getOrDefault(letter.key(), Optional.empty())
+                .or(() -> readRawTopic(letter))
+                .flatMap(event -> restore(letter, event));
+    }
+
+    private Optional<DeadLetter> restore(DeadLetter letter, StoredEvent event) {
+        boolean hasNoPayload = letter.payload() == DeadLetter.Payload.NULL;
+        Bytes payload = hasNoPayload ? letter.value() : event.payload();
+        if (payload == null || refusal(letter, payload.length()).isPresent()) {
+            return Optional.empty();
+        }
+        Headers.Builder headers = Headers.builder();
+        Map<String, @Nullable Bytes> stored = new HashMap<>();
+        event.headers().entries().forEach(entry -> stored.put(entry.key(), entry.value()));
+        letter.headers()
+                .entries()
+                .forEach(entry ->
+                        headers.add(entry.key(), entry.value() == null ? stored.get(entry.key()) : entry.value()));
+        // The capture failure is resolved, so remove the stage. The reason stays until the row succeeds.
+        headers.put(HeaderName.PAYLOAD, hasNoPayload ? "null" : "inline").remove(HeaderName.STAGE);
+        return Optional.of(letter.with(headers.build(), payload));
+    }
+
+    /**
+     * Reads the outbox rows of dead letters of one source, by {@link DeadLetter#key()}. Uses the id index and takes no
+     * locks.
+     */
+    private <T> Map<String, T> queryOutbox(String sql, List<DeadLetter> letters, Sql.RowMapper<T> mapper) {
+        List<DeadLetter> withUuid =
+                letters.stream().filter(letter -> letter.uuid().isPresent()).toList();
+        if (withUuid.isEmpty()) {
+            return Map.of();
+        }
+        SourceConfig source = Objects.requireNonNull(sources.get(withUuid.get(0).source()));
+        String table = source.tables().qualified(source.tables().outbox());
+        return new OperatorDatabase(source).read("reading " + table, connection -> {
+            List<Array> columns = new ArrayList<>();
+            columns.add(Sql.array(connection, "text", withUuid, DeadLetter::key));
+            columns.add(Sql.array(connection, "text", withUuid, DeadLetter::rowId));
+            for (HeaderName name : List.of(HeaderName.CE_TYPE, HeaderName.CE_PARTITIONKEY, HeaderName.CE_TENANTID)) {
+                columns.add(Sql.array(
+                        connection,
+                        "text",
+                        withUuid,
+                        letter -> letter.headers().text(name).orElse(null)));
+            }
+            return Sql.map(connection, sql.formatted(table), String.class, mapper, columns.toArray());
+        });
+    }
+
+    /** Reads the captured record and verifies its identity, because a recreated topic has another record at that offset. */
+    private Optional<StoredEvent> readRawTopic(DeadLetter letter) {
+        Headers headers = letter.headers();
+        OptionalLong partition = headers.longValue(HeaderName.ORIGIN_PARTITION);
+        OptionalLong offset = headers.longValue(HeaderName.ORIGIN_OFFSET);
+        String topic = headers.text(HeaderName.ORIGIN_TOPIC).orElse("");
+        if (!topic.equals(config.topicNames().rawEvents()) || partition.isEmpty() || offset.isEmpty()) {
+            return Optional.empty();
+        }
+        return raw.fetch(Math.toIntExact(partition.getAsLong()), offset.getAsLong())
+                .flatMap(StoredEvent::of)
+                .filter(event -> IDENTITY.stream()
+                        .allMatch(name -> event.headers().text(name).equals(headers.text(name))));
+    }
+
+    private Optional<LetterResult> refusal(DeadLetter letter, int payloadBytes) {
+        Optional<String> unavailable = checkAvailable(letter);
+        if (unavailable.isPresent()) {
+            return unavailable.map(reason -> new LetterResult(letter, Outcome.PAYLOAD_OMITTED, reason));
+        }
+        return checkSize(letter, payloadBytes).map(reason -> new LetterResult(letter, Outcome.STILL_TOO_LARGE, reason));
+    }
+
+    private Optional<String> checkAvailable(DeadLetter letter) {
+        if (!sources.containsKey(letter.source())) {
+            return Optional.of("the row belongs to source %s, which is not configured".formatted(letter.source()));
+        }
+        if (letter.hasTruncatedHeaders()) {
+            return Optional.of("the name and headers were too large and were truncated: insert a corrected row");
+        }
+        String sourceError = sourceErrors.get(letter.source());
+        if (sourceError != null) {
+            return Optional.of(sourceError);
+        }
+        return switch (lookupOf(letter).rows()) {
+            case 0 ->
+                Optional.of(
+                        ("no outbox row matches the id, name, key and tenant (purged, or emitted as a WAL message), and %s no "
+                                        + "longer has the event: insert it again")
+                                .formatted(config.topicNames().rawEvents()));
+            case 1 -> Optional.empty();
+            default ->
+                Optional.of("%d rows of the outbox have this id: insert the intended event again with a unique id"
+                        .formatted(lookupOf(letter).rows()));
+        };
+    }
+
+    private Optional<String> checkSize(DeadLetter letter, int payloadBytes) {
+        Bytes key = Bytes.utf8(letter.orderingKey().orElse(letter.rowId()));
+        int bytes = WireSize.of(key, payloadBytes, letter.headers().forDestination());
+        int maxBytes = config.topics().maxMessageBytes();
+        if (bytes > maxBytes) {
+            return Optional.of(
+                    ("the record has %d bytes, topics.max-message-bytes is %d: raise that setting, restart the parts, and "
+                                    + "alter the topics that they report")
+                            .formatted(bytes, maxBytes));
+        }
+        return topicSizeError.isEmpty() ? Optional.empty() : Optional.of(topicSizeError);
+    }
+
+    /**
+     * Checks that the retry and dead letter topics accept the configured record size. Returns the error message, or an
+     * empty string.
+     */
+    private String checkTopicSizes(String channel) {
+        TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            new TopicProvisioner(admin, config.kafka().bootstrapServers(), false)
+                    .ensure(List.of(), List.of(catalog.retry(channel), catalog.deadLetters(channel)));
+            return "";
+        } catch (StartRefused e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    private PayloadLookup lookupOf(DeadLetter letter) {
+        return lookups.getOrDefault(letter.key(), new PayloadLookup(0, 0, false));
+    }
+
+    @Override
+    public void close() {
+        raw.close();
+    }
+}

@@ -1,0 +1,127 @@
+package io.tailrace.operations.replay;
+
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Place;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.lanes.LaneChangelogReader;
+import io.tailrace.operations.lanes.LaneChangelogReader.Deadline;
+import io.tailrace.operations.replay.DeadLetterRows.KeyStates;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Finds the ordering keys that are stopped at a dead letter ({@code halt-key}). The dead letter itself cannot record
+ * this, because a skip leaves it unchanged.
+ *
+ * <p>The router keeps a stopping row in its lane, so this class reads the relevant partitions of the router's
+ * changelog. For commands and subscriptions, the row's {@code halts} column also marks a key as stopped. If both do,
+ * the lane's count of blocked rows is used.
+ */
+public final class StoppedKeyFinder {
+
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+
+    private final TailraceConfig config;
+    private final String changelog;
+
+    public StoppedKeyFinder(TailraceConfig config) {
+        this.config = config;
+        this.changelog = StoredRowPrefix.changelog(config.namespace());
+    }
+
+    /** Checks dead letters of one channel. The result is incomplete after a timeout, or if a database is unreachable. */
+    public StoppedKeys find(List<DeadLetter> letters) {
+        StoppedKeys lanes = findInLanes(letters);
+        try {
+            return mergeTableState(lanes, letters).stoppedKeys();
+        } catch (OperationFailedException e) {
+            return new StoppedKeys(lanes.byRow(), false);
+        }
+    }
+
+    /**
+     * Like {@link #find}, for callers that act on the result.
+     *
+     * @throws OperationFailedException if a database is unreachable
+     */
+    KeyStates findOrThrow(List<DeadLetter> letters) {
+        return mergeTableState(findInLanes(letters), letters);
+    }
+
+    private KeyStates mergeTableState(StoppedKeys lanes, List<DeadLetter> letters) {
+        String channel = letters.isEmpty() ? Topics.EVENTS : letters.get(0).channel();
+        if (channel.equals(Topics.EVENTS)) {
+            return new KeyStates(lanes, Set.of());
+        }
+        KeyStates rows = new DeadLetterRows(config, channel).findStopped(letters);
+        Map<String, StoppedKey> stoppedKeys = new HashMap<>(rows.stoppedKeys().byRow());
+        stoppedKeys.putAll(lanes.byRow());
+        return new KeyStates(
+                new StoppedKeys(stoppedKeys, rows.stoppedKeys().isComplete() || lanes.isComplete()), rows.foreign());
+    }
+
+    /** Reads only the router's changelog, not the database. */
+    public StoppedKeys findInLanes(List<DeadLetter> letters) {
+        List<DeadLetter> keyed = letters.stream()
+                .filter(letter ->
+                        letter.orderingKey().isPresent() && letter.place().isPresent())
+                .toList();
+        if (keyed.isEmpty()) {
+            return StoppedKeys.NONE;
+        }
+
+        try (KafkaConsumer<byte[], byte[]> consumer = LaneChangelogReader.createConsumer(config.kafka())) {
+            if (consumer.partitionsFor(changelog).isEmpty()) {
+                // The changelog was deleted or is in another cluster. Keys may still be stopped.
+                return new StoppedKeys(Map.of(), false);
+            }
+            int partitions = KeyPartitions.originalCount(
+                    config, consumer.partitionsFor(changelog).size());
+            LaneChangelogReader rows = new LaneChangelogReader(keyed.get(0).channel());
+            Deadline deadline = new Deadline(READ_TIMEOUT);
+            boolean isComplete = true;
+            Set<Integer> partitionsToRead = new HashSet<>();
+            keyed.forEach(letter -> partitionsToRead.add(NewerEventCounter.partitionOf(letter, partitions)));
+            for (int partition : partitionsToRead) {
+                isComplete &= rows.read(consumer, new TopicPartition(changelog, partition), deadline);
+            }
+            Map<String, StoppedKey> stoppedKeys = new HashMap<>();
+            keyed.stream()
+                    .collect(Collectors.groupingBy(NewerEventCounter::keyOf))
+                    .forEach((key, keyLetters) -> {
+                        Map<Place, StoppedKey> stops = stopsOf(rows.lane(key));
+                        keyLetters.forEach(letter ->
+                                letter.place().map(stops::get).ifPresent(stop -> stoppedKeys.put(letter.key(), stop)));
+                    });
+            return new StoppedKeys(stoppedKeys, isComplete);
+        }
+    }
+
+    /** Finds the rows that stop a lane, in one pass. */
+    private static Map<Place, StoppedKey> stopsOf(NavigableMap<Place, Boolean> lane) {
+        Map<Place, StoppedKey> stops = new HashMap<>();
+        long blockedRows = 0;
+        for (Map.Entry<Place, Boolean> row : lane.descendingMap().entrySet()) {
+            if (row.getValue()) {
+                stops.put(
+                        row.getKey(),
+                        new StoppedKey(blockedRows, lane.firstKey().equals(row.getKey())));
+            } else {
+                blockedRows++;
+            }
+        }
+        return stops;
+    }
+}

@@ -1,0 +1,5 @@
+/** Replays dead letters in the background, in growing steps. {@link ReplayJobs} is the entry point. */
+@NullMarked
+package io.tailrace.operations.replay.job;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,92 @@
+package io.tailrace.operations.replay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.operations.StoppableSleep;
+import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.command.CommandAdmin;
+import io.tailrace.operations.progress.InFlightRows;
+import io.tailrace.operations.upkeep.OverdueCommands;
+import io.tailrace.operations.upkeep.OverdueInboxRows;
+import io.tailrace.operations.upkeep.RowPurger;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+/** Tests how upkeep and cancellation treat dead rows that stop their key. */
+@RealParts
+class StoppedKeyRowsTest {
+
+    private static final Duration OVERDUE = Duration.ofMinutes(15);
+    private static final StoppableSleep SLEEPER = StoppableSleep.stoppedBy(new CountDownLatch(1));
+
+    @Test
+    void rowsOfStoppedKeyAreNeitherOverdueNorExpired(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        insertDeadCommand(tables, 0x11, "stops", true);
+        insertDeadCommand(tables, 0x12, "goes-on", false);
+        for (int n : new int[] {0x21, 0x22}) {
+            tables.insertCommand(n, "PENDING", null, "now() - interval '1 hour'");
+            tables.setPlace(n, n == 0x21 ? "stops" : "goes-on", 20);
+        }
+        for (int n : new int[] {0x31, 0x32}) {
+            String key = n == 0x31 ? "stops" : "goes-on";
+            tables.insertInbox("billing", n, key, 1, "NULL", 1);
+            tables.updateInbox(
+                    n,
+                    "status = 'DEAD', failed_at = now() - interval '90 days', announced_at = now(), halts = "
+                            + (n == 0x31));
+            tables.insertInbox("billing", n + 0x10, key, 2, "NULL", 2);
+        }
+        try (Connection connection = stack.connect()) {
+            assertThat(new OverdueCommands(tables.config.source().tables())
+                            .count(connection, OVERDUE, InFlightRows.NONE, SLEEPER)
+                            .pending())
+                    .as("only the row whose key is not stopped")
+                    .isEqualTo(1);
+            assertThat(new OverdueInboxRows(tables.config, "billing")
+                            .count(connection, OVERDUE, InFlightRows.NONE, SLEEPER)
+                            .pending())
+                    .isEqualTo(1);
+            assertThat(RowPurger.cancelDeadCommands(
+                            connection, tables.config.source().tables(), Duration.ofDays(30), SLEEPER))
+                    .isEqualTo(1);
+        }
+        assertThat(tables.column(0x11, "status")).isEqualTo("DEAD");
+        assertThat(tables.column(0x12, "status")).isEqualTo("CANCELLED");
+        assertThat(new CommandAdmin(tables.config.source())
+                        .countDetailed(java.util.Optional.empty())
+                        .blocked())
+                .as("until an operator has acted")
+                .isEqualTo(1);
+    }
+
+    /** Without the control message the lane would stay stopped. */
+    @Test
+    void cancellingDeadCommandNotifiesRouter(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        stack.execute("SELECT pg_create_logical_replication_slot('watch_" + stack.namespace() + "', 'test_decoding')");
+        insertDeadCommand(tables, 0x11, "stops", true);
+        assertThat(new CommandAdmin(tables.config.source()).cancelDead(UUID.fromString(TableFixture.id(0x11)), false))
+                .as("expiry does not unblock a key")
+                .isEqualTo(CommandAdmin.ActionResult.RUNNING);
+        assertThat(new CommandAdmin(tables.config.source()).cancelDead(UUID.fromString(TableFixture.id(0x11)), true))
+                .isEqualTo(CommandAdmin.ActionResult.OK);
+        assertThat(tables.column(0x11, "halts")).isEqualTo("f");
+        assertThat(tables.query("SELECT string_agg(data, ' ') FROM pg_logical_slot_get_changes('watch_"
+                        + stack.namespace() + "', NULL, NULL) WHERE data LIKE '%tailrace.control%'"))
+                .contains("\"act\" : \"cancel\"", TableFixture.id(0x11));
+        assertThat(new CommandAdmin(tables.config.source()).cancelDead(UUID.fromString(TableFixture.id(0x11)), true))
+                .isEqualTo(CommandAdmin.ActionResult.NOT_DEAD);
+    }
+
+    private static void insertDeadCommand(TableFixture tables, int n, String key, boolean stopsKey) throws Exception {
+        tables.insertCommand(n, "DEAD", null, "now() - interval '90 days'");
+        tables.updateCommand(n, "failed_at = now() - interval '90 days', announced_at = now(), halts = " + stopsKey);
+        tables.setPlace(n, key, 10);
+    }
+}
