@@ -21,7 +21,7 @@
   <logger name="io.debezium" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-OFF}"/>
   <!-- Kafka Streams and its assignor log under the names of their subclasses. -->
   <logger name="io.tailrace.router.topology.RouterClientSupplier$OriginalCountStreamsAssignor" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-WARN}"/>
-  <logger name="io.tailrace.router.topology.RunningTopology$PausableStreams" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-WARN}"/>
+  <logger name="io.tailrace.router.streams.RunningTopology$PausableStreams" level="${TAILRACE_LIBRARIES_LOG_LEVEL:-WARN}"/>
   <root level="${TAILRACE_LIBRARIES_LOG_LEVEL:-WARN}">
     <appender-ref ref="STDERR"/>
   </root>

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.router.topology.DestinationRegistry;
+import io.tailrace.router.destination.DestinationRegistry;
 import io.tailrace.router.topology.RareCommitStreams;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

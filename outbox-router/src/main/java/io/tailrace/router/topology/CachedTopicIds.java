@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * repeats the same request until the commit times out. It has no API to refresh the cache, so a private field is read.
  * If a version lacks it, recreating a subscription's retry topic costs one thread replacement.
  */
-final class CachedTopicIds {
+public final class CachedTopicIds {
 
     private static final @Nullable Field METADATA = UncommittedReplies.field(KafkaProducer.class, "metadata");
 
@@ -40,7 +40,7 @@ final class CachedTopicIds {
     }
 
     /** Whether this version of Kafka has the expected field. */
-    static boolean isSupported() {
+    public static boolean isSupported() {
         return METADATA != null;
     }
 }

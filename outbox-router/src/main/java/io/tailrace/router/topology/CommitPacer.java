@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link GatedConsumer} polls through this class, because Kafka Streams polls only when it has processed all records.
  * {@link RouterProcessor} reports the work, and the producer or consumer reports each commit.
  */
-final class CommitPacer {
+public final class CommitPacer {
 
     /** The time between commits behind a backlog. */
-    static final Duration BACKLOG_INTERVAL = Duration.ofMillis(200);
+    public static final Duration BACKLOG_INTERVAL = Duration.ofMillis(200);
 
     /** How long a commit waits for a fetch that is under way, unless the interval is shorter. */
     private static final long FETCH_WAIT_NANOS = Duration.ofMillis(5).toNanos();

@@ -6,6 +6,10 @@ import io.tailrace.broker.offsets.OffsetJournal;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.broker.topic.StreamsAdmin;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.router.destination.DestinationRegistry;
+import io.tailrace.router.destination.IntakeGate;
+import io.tailrace.router.destination.RejectionTracker;
+import io.tailrace.router.destination.VerbatimRecords;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -40,7 +44,7 @@ import org.apache.kafka.streams.processor.internals.assignment.AssignorConfigura
  * @param failureHandler delays a replacement thread before it joins the group
  * @param offsetInitializer initializes topics that are added while the group has members
  */
-record RouterClientSupplier(
+public record RouterClientSupplier(
         IntakeGate gate,
         BooleanSupplier isStopping,
         RejectionTracker rejections,

@@ -9,6 +9,7 @@ import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.router.destination.ChannelStates;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +59,7 @@ public final class RouterOffsetInitializer {
         return topics;
     }
 
-    OffsetJournal journal() {
+    public OffsetJournal journal() {
         return journal;
     }
 

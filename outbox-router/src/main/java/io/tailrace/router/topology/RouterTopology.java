@@ -55,7 +55,7 @@ public final class RouterTopology {
 
     private RouterTopology() {}
 
-    static Topology build(RouterContext dependencies) {
+    public static Topology build(RouterContext dependencies) {
         return build(dependencies, Stores::persistentKeyValueStore);
     }
 
@@ -116,7 +116,7 @@ public final class RouterTopology {
     }
 
     /** Returns the subscription whose retry topic has this name, if any could. */
-    static Optional<String> subscriptionOf(String topic, Topics topics) {
+    public static Optional<String> subscriptionOf(String topic, Topics topics) {
         String[] parts = topic.split("\\.", -1);
         return parts.length == 3 && Topics.isSubscriptionName(parts[1]) && topic.equals(topics.retry(parts[1]))
                 ? Optional.of(parts[1])

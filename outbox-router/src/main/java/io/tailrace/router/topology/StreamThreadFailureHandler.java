@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <p>The failed thread's transaction is aborted, so its rows are processed again. The backoff runs in the replacement
  * thread, because the failed thread's open transaction blocks all readers of its output. Thread-safe.
  */
-final class StreamThreadFailureHandler implements StreamsUncaughtExceptionHandler, AutoCloseable {
+public final class StreamThreadFailureHandler implements StreamsUncaughtExceptionHandler, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamThreadFailureHandler.class);
 
@@ -63,7 +63,7 @@ final class StreamThreadFailureHandler implements StreamsUncaughtExceptionHandle
      * @param healthListener receives health changes and their reasons
      * @param clockMillis a monotonic clock
      */
-    StreamThreadFailureHandler(
+    public StreamThreadFailureHandler(
             Runnable startupCheck,
             Consumer<String> removeMember,
             BiConsumer<State, String> healthListener,
@@ -78,7 +78,7 @@ final class StreamThreadFailureHandler implements StreamsUncaughtExceptionHandle
      * Called when all threads have their partitions. Does not reset the backoff, because the first record may fail
      * again.
      */
-    synchronized void onRunning() {
+    public synchronized void onRunning() {
         if (!recovered) {
             recovered = true;
             LOG.info("Router recovered from the thread failure");

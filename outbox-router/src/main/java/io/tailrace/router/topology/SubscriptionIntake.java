@@ -3,6 +3,7 @@ package io.tailrace.router.topology;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.router.destination.ChannelStates;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The state belongs to the calling stream thread.
  */
-final class UncommittedReplies {
+public final class UncommittedReplies {
 
     private static final @Nullable Field TASK = field(ProcessorContextImpl.class, "streamTask");
     private static final @Nullable Field CONSUMED = field(StreamTask.class, "consumedOffsets");
@@ -65,7 +65,7 @@ final class UncommittedReplies {
     }
 
     /** Whether this version of Kafka Streams has the expected fields. */
-    static boolean isSupported() {
+    public static boolean isSupported() {
         return TASK != null && CONSUMED != null && NEXT != null;
     }
 

@@ -1,7 +1,7 @@
 /**
- * Runs the router on Kafka Streams. This is the only package that depends on Kafka Streams, and it contains no routing
- * rules. {@link io.tailrace.router.topology.RouterTopology} defines the topology. The other classes adapt its stores
- * and clients, initialize offsets, monitor topics and recover from outages.
+ * Defines what a stream thread of the router runs: the topology, with its processor, stores and sink, and the Kafka
+ * clients. It contains no routing rules. Only this package, {@code streams} and
+ * {@code IntakeGate} depend on Kafka Streams.
  */
 @NullMarked
 package io.tailrace.router.topology;

@@ -2,6 +2,9 @@ package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.router.destination.DestinationRegistry;
+import io.tailrace.router.destination.IntakeGate;
+import io.tailrace.router.destination.RejectionTracker;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
 import io.tailrace.router.lane.LaneLimits;
@@ -10,6 +13,7 @@ import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.streams.StreamsSettings;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -23,6 +23,7 @@ import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.streams.StreamsSettings;
 import io.tailrace.testkit.MutableClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -48,7 +49,7 @@ import org.apache.kafka.streams.test.TestRecord;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the router topology on a {@link TopologyTestDriver}, with a controllable clock and destination states. */
-final class RouterTestDriver implements AutoCloseable {
+public final class RouterTestDriver implements AutoCloseable {
 
     static final String SUBSCRIPTION = "billing";
 
@@ -56,14 +57,14 @@ final class RouterTestDriver implements AutoCloseable {
 
     private static final DeadLetterFormat DEAD_LETTER_FORMAT = new DeadLetterFormat(MAX_BYTES + (64 << 10), false);
 
-    static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    public static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     static final List<SubscriptionConfig> SUBSCRIPTIONS =
             List.of(new SubscriptionConfig(SUBSCRIPTION, List.of("sales.subscribed")));
 
     final MutableClock clock = MutableClock.at(START);
-    final Map<String, DestinationStatus> destinations = new HashMap<>();
-    final Topics topics;
+    public final Map<String, DestinationStatus> destinations = new HashMap<>();
+    public final Topics topics;
     final ReloadableRoutes liveRoutes;
 
     @Nullable
@@ -74,7 +75,7 @@ final class RouterTestDriver implements AutoCloseable {
     private final TopologyTestDriver driver;
     private final Map<String, TestOutputTopic<byte[], byte[]>> outputs = new HashMap<>();
 
-    RouterTestDriver(RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
+    public RouterTestDriver(RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
         this(LaneLimits.DEFAULT, defaultRoute, rules);
     }
 
@@ -219,7 +220,7 @@ final class RouterTestDriver implements AutoCloseable {
         pipe(topics.retry(Topics.COMMANDS), headers.build(), key == null ? id : key, "payload of " + id);
     }
 
-    static Headers rawHeaders(String id, String name, @Nullable String key, RecordKind kind) {
+    public static Headers rawHeaders(String id, String name, @Nullable String key, RecordKind kind) {
         return Headers.builder()
                 .put(HeaderName.CE_SPECVERSION, "1.0")
                 .put(HeaderName.CE_ID, id)
@@ -239,7 +240,7 @@ final class RouterTestDriver implements AutoCloseable {
         pipe(topic, headers, key, value, clock.instant());
     }
 
-    void pipe(String topic, Headers headers, @Nullable String key, @Nullable String value, Instant timestamp) {
+    public void pipe(String topic, Headers headers, @Nullable String key, @Nullable String value, Instant timestamp) {
         byte[] keyBytes = key == null ? null : Bytes.utf8(key).array();
         byte[] valueBytes = value == null ? null : Bytes.utf8(value).array();
         driver.createInputTopic(topic, new ByteArraySerializer(), new ByteArraySerializer())
@@ -281,7 +282,7 @@ final class RouterTestDriver implements AutoCloseable {
     }
 
     /** Returns the timestamps of the records written to a topic since the last read. */
-    List<Instant> readTimestamps(String topic) {
+    public List<Instant> readTimestamps(String topic) {
         return driver
                 .createOutputTopic(topic, new ByteArrayDeserializer(), new ByteArrayDeserializer())
                 .readRecordsToList()

@@ -11,6 +11,8 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.router.background.HangingTransactionMonitor;
+import io.tailrace.router.destination.RejectionTracker;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;

@@ -193,7 +193,10 @@ class ArchitectureTest {
     void onlyTopologyAndBrokerUseKafkaStreams() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(ROOT + "router.topology..", ROOT + "broker..")
+                .resideOutsideOfPackages(ROOT + "router.topology..", ROOT + "router.streams..", ROOT + "broker..")
+                // The gate only pauses and resumes the instance that it is given.
+                .and()
+                .doNotHaveFullyQualifiedName(ROOT + "router.destination.IntakeGate")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("org.apache.kafka.streams..")

@@ -34,7 +34,7 @@ class KafkaClientsRuleTest {
 
     @Test
     void kafkaStreamsIsCreatedInOneClass() {
-        assertCreatedOnlyIn("io.tailrace.router.topology.RunningTopology", Set.of("KafkaStreams"));
+        assertCreatedOnlyIn("io.tailrace.router.streams.RunningTopology", Set.of("KafkaStreams"));
     }
 
     private static void assertCreatedOnlyIn(String factoryClass, Set<String> types) {

@@ -17,7 +17,7 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.Replay.OperatorRequest;
 import io.tailrace.operations.replay.Replay.Outcome;
 import io.tailrace.router.OutboxRouter;
-import io.tailrace.router.deadletter.HiddenDeadLetterCopier;
+import io.tailrace.router.background.HiddenDeadLetterCopier;
 import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -2,6 +2,7 @@ package io.tailrace.router.topology;
 
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.router.destination.RejectionTracker;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.BrokerRejection;
 import io.tailrace.router.routing.DestinationLookup;

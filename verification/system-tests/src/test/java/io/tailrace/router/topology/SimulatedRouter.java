@@ -29,6 +29,8 @@ import io.tailrace.router.output.RecordRedactor;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.streams.RouterStateDirectory;
+import io.tailrace.router.streams.StreamsSettings;
 import io.tailrace.testkit.MutableClock;
 import java.lang.reflect.Field;
 import java.nio.file.Path;

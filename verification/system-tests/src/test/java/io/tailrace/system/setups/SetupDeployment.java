@@ -15,7 +15,7 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.router.OutboxRouter;
-import io.tailrace.router.topology.TopicTrimmer;
+import io.tailrace.router.background.TopicTrimmer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

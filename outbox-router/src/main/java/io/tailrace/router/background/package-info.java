@@ -1,0 +1,8 @@
+/**
+ * Looks after the router's topics beside the stream threads: measures, recreates and trims them, and keeps compaction
+ * from deleting dead letters.
+ */
+@NullMarked
+package io.tailrace.router.background;
+
+import org.jspecify.annotations.NullMarked;

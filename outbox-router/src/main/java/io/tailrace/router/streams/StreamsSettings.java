@@ -1,0 +1,150 @@
+package io.tailrace.router.streams;
+
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaTimeouts;
+import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.RouterConfig.Guarantee;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.router.topology.CommitPacer;
+import io.tailrace.router.topology.RouterTopology;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Properties;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.streams.StreamsConfig;
+
+/**
+ * Builds the router's Kafka Streams configuration. Settings that the delivery guarantees need override the user's
+ * properties.
+ */
+public final class StreamsSettings {
+
+    private static final int POLL_MILLIS = 10;
+
+    /**
+     * A send or commit that is unanswered for this long fails the thread, whose stores are then rebuilt. All rows of a
+     * thread also wait this long if a topic is deleted between its last check and a send. {@code DestinationMonitor}
+     * makes that rare.
+     */
+    private static final int WRITE_TIMEOUT_MILLIS = (int) KafkaTimeouts.BROKER_FAILOVER.toMillis();
+
+    private static final int REQUEST_TIMEOUT_MILLIS = (int) KafkaTimeouts.REQUEST.toMillis();
+
+    /** A second router keeps a copy of each store, so that it takes over without reading the whole changelog. */
+    private static final int STANDBY_REPLICAS = 1;
+
+    /** A router that had to copy stores gets its partitions at the next such check. This is the least that Kafka allows. */
+    private static final long PROBING_INTERVAL_MILLIS = 60_000;
+
+    /** The maximum time until the group leader discovers a new subscription's topic. */
+    private static final int METADATA_MAX_AGE_MILLIS = 5_000;
+
+    /**
+     * Added to the commit interval, so that a transaction outlasts a broker's death. One that a crash left open does not
+     * wait for this timeout, because {@code RouterRoster} aborts it.
+     */
+    private static final int TRANSACTION_MARGIN_MILLIS = WRITE_TIMEOUT_MILLIS;
+
+    /** Local stores are reusable for half of this time; see {@link RouterStateDirectory}. */
+    private static final long TOMBSTONE_RETENTION_MILLIS = Duration.ofDays(7).toMillis();
+
+    private static final long MIN_BUFFER_BYTES = 32L << 20;
+
+    private static final int BATCH_BYTES = 128 * 1024;
+
+    /**
+     * Lingering adds no latency in a transaction: records are invisible until the commit, which flushes at once.
+     * Sending earlier would only cost more requests.
+     */
+    private static final int LINGER_MILLIS_IN_TRANSACTION = 100;
+
+    /** Kafka Streams warns unless this is on, even without global stores. As text, because the constant is deprecated. */
+    private static final String GLOBAL_HANDLER_CONFIG = "processing.exception.handler.global.enabled";
+
+    private StreamsSettings() {}
+
+    public static Properties of(TailraceConfig config) {
+        RouterConfig router = config.router();
+        Properties settings = new Properties();
+        settings.putAll(ClientSettings.admin(config.kafka()));
+        settings.putAll(Map.of(
+                StreamsConfig.APPLICATION_ID_CONFIG, config.namespace().routerApplicationId(),
+                StreamsConfig.PROCESSING_GUARANTEE_CONFIG, guarantee(router.guarantee()),
+                StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, commitMillis(router),
+                StreamsConfig.POLL_MS_CONFIG, POLL_MILLIS,
+                StreamsConfig.NUM_STREAM_THREADS_CONFIG, router.threads(),
+                StreamsConfig.STATE_DIR_CONFIG, router.stateDirectory().toString(),
+                StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0L,
+                StreamsConfig.ROCKSDB_CONFIG_SETTER_CLASS_CONFIG, BoundedRocksDbConfig.class,
+                StreamsConfig.REPLICATION_FACTOR_CONFIG, config.topics().replication(),
+                // Order across topics is not relied on, so no topic waits for another.
+                StreamsConfig.MAX_TASK_IDLE_MS_CONFIG, -1L));
+        settings.putIfAbsent(StreamsConfig.NUM_STANDBY_REPLICAS_CONFIG, STANDBY_REPLICAS);
+        settings.putIfAbsent(StreamsConfig.PROBING_REBALANCE_INTERVAL_MS_CONFIG, PROBING_INTERVAL_MILLIS);
+        settings.putIfAbsent(GLOBAL_HANDLER_CONFIG, true);
+        // The assignor builds its own configuration from the consumer's, and would warn at each rebalance.
+        settings.putIfAbsent(StreamsConfig.mainConsumerPrefix(GLOBAL_HANDLER_CONFIG), true);
+        configureConsumer(settings, config);
+        configureProducer(settings, config.topics().maxRequestBytes());
+        settings.put(
+                StreamsConfig.producerPrefix(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG),
+                TRANSACTION_MARGIN_MILLIS + (int) router.commitInterval().toMillis());
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.LINGER_MS_CONFIG), lingerMillis(router.guarantee()));
+        // Kafka Streams must create the changelogs with the settings that later starts verify.
+        TopicSpec changelog = RouterTopology.changelogs(config).get(0);
+        changelog
+                .settingsToCreate()
+                .forEach((setting, value) -> settings.put(StreamsConfig.topicPrefix(setting), value));
+        settings.put(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), TOMBSTONE_RETENTION_MILLIS);
+        return settings;
+    }
+
+    private static void configureConsumer(Properties settings, TailraceConfig config) {
+        KafkaTimeouts.addGroupMember(settings);
+        settings.put(StreamsConfig.consumerPrefix(ConsumerConfig.ISOLATION_LEVEL_CONFIG), "read_committed");
+        // Main consumer only: Tailrace commits the initial offsets, and a lost offset must not be reset silently.
+        settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG), "none");
+        settings.put(
+                StreamsConfig.mainConsumerPrefix(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG),
+                RouterGroupMembership.instanceIdPrefix(config));
+        settings.put(StreamsConfig.GROUP_PROTOCOL_CONFIG, "classic");
+        settings.put(StreamsConfig.mainConsumerPrefix(ConsumerConfig.METADATA_MAX_AGE_CONFIG), METADATA_MAX_AGE_MILLIS);
+    }
+
+    private static void configureProducer(Properties settings, int maxRequestBytes) {
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.ACKS_CONFIG), "all");
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.BATCH_SIZE_CONFIG), BATCH_BYTES);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_BLOCK_MS_CONFIG), WRITE_TIMEOUT_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), WRITE_TIMEOUT_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG), REQUEST_TIMEOUT_MILLIS);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), maxRequestBytes);
+        settings.put(
+                StreamsConfig.producerPrefix(ProducerConfig.RETRY_BACKOFF_MS_CONFIG),
+                settings.getOrDefault(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, ClientSettings.TRANSACTION_RETRY_MILLIS));
+        // The producer rejects a record that exceeds its buffer as too large.
+        settings.put(
+                StreamsConfig.producerPrefix(ProducerConfig.BUFFER_MEMORY_CONFIG),
+                Math.max(MIN_BUFFER_BYTES, 2L * maxRequestBytes));
+    }
+
+    private static long commitMillis(RouterConfig router) {
+        return Math.max(router.commitInterval().toMillis(), CommitPacer.BACKLOG_INTERVAL.toMillis());
+    }
+
+    private static int lingerMillis(Guarantee guarantee) {
+        return switch (guarantee) {
+            case EXACTLY_ONCE -> LINGER_MILLIS_IN_TRANSACTION;
+            case AT_LEAST_ONCE -> 0;
+        };
+    }
+
+    private static String guarantee(Guarantee guarantee) {
+        return switch (guarantee) {
+            case EXACTLY_ONCE -> StreamsConfig.EXACTLY_ONCE_V2;
+            case AT_LEAST_ONCE -> StreamsConfig.AT_LEAST_ONCE;
+        };
+    }
+}
