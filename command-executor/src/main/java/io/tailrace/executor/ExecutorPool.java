@@ -5,7 +5,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.SQLExceptionOverride;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.executor.claim.HandlerErrorKind;
+import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import java.sql.SQLException;

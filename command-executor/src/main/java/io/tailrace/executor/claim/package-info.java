@@ -1,7 +1,6 @@
 /**
  * The executor's database access. The stored row, not the Kafka record, decides whether a handler runs. A claim locks
  * the key and the row and reads the row's state. A stamp then writes a {@link RowDecision}, fenced by that state.
- * {@link HandlerErrorKind} decides which errors use an attempt.
  */
 @NullMarked
 package io.tailrace.executor.claim;

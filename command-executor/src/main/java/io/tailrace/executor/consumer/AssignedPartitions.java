@@ -2,6 +2,10 @@ package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.queue.KeyedWorkerPool;
+import io.tailrace.executor.queue.OffsetTracker;
+import io.tailrace.executor.queue.PartitionAssignment;
+import io.tailrace.executor.queue.QueueMemoryBudget;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;

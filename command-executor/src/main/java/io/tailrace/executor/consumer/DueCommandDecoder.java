@@ -9,6 +9,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.queue.DueRecord;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.OptionalLong;

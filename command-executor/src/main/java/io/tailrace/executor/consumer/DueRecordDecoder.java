@@ -3,6 +3,7 @@ package io.tailrace.executor.consumer;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
+import io.tailrace.executor.queue.DueRecord;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;

@@ -15,6 +15,7 @@ import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.EventContent.RawMetadata;
+import io.tailrace.executor.queue.DueRecord;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;

@@ -11,6 +11,7 @@ import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.queue.DueRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.Stamp;
-import io.tailrace.executor.consumer.DueRecord;
+import io.tailrace.executor.queue.DueRecord;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;

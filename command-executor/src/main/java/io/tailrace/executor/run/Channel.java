@@ -14,7 +14,7 @@ import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.InboxTable;
 import io.tailrace.executor.claim.RowTable;
-import io.tailrace.executor.consumer.RowTask;
+import io.tailrace.executor.queue.RowTask;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.function.DoubleSupplier;

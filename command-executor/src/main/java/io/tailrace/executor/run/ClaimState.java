@@ -3,7 +3,7 @@ package io.tailrace.executor.run;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.Stamp;
-import io.tailrace.executor.consumer.RowTask;
+import io.tailrace.executor.queue.RowTask;
 import org.jspecify.annotations.Nullable;
 
 /** What a worker remembers about a row between two tries to lock it. A crash loses it, and the row runs again. One worker uses it at a time. */

@@ -2,8 +2,8 @@ package io.tailrace.executor.run;
 
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
-import io.tailrace.executor.claim.GuardedConnection;
-import io.tailrace.executor.claim.ManagedConnection;
+import io.tailrace.executor.connection.GuardedConnection;
+import io.tailrace.executor.connection.ManagedConnection;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.EventContext;

@@ -2,10 +2,10 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowTable;
-import io.tailrace.executor.consumer.KeyQueue;
-import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.queue.KeyQueue;
+import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.reply.ExecutorReply;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -2,12 +2,12 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.SharedClaim;
-import io.tailrace.executor.consumer.DueRecord;
-import io.tailrace.executor.consumer.KeyQueue;
-import io.tailrace.executor.consumer.RowTask;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.executor.queue.KeyQueue;
+import io.tailrace.executor.queue.RowTask;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -8,6 +8,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
+import io.tailrace.executor.queue.DueRecord;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;

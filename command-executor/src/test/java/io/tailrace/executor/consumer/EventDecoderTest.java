@@ -12,6 +12,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.EventContent;
+import io.tailrace.executor.queue.DueRecord;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -14,7 +14,7 @@ import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.Stamp;
-import io.tailrace.executor.consumer.DueRecord;
+import io.tailrace.executor.queue.DueRecord;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;

@@ -245,6 +245,7 @@ class ArchitectureTest {
                         ROOT + "postgres..",
                         ROOT + "engine.source..",
                         ROOT + "executor.claim..",
+                        ROOT + "executor.connection..",
                         ROOT + "testing..",
                         ROOT + "proof..",
                         ROOT + "cli..")

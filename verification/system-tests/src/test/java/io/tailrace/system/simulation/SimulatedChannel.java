@@ -13,7 +13,7 @@ import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.InboxTable;
 import io.tailrace.executor.claim.RowTable;
-import io.tailrace.executor.consumer.DueRecord;
+import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import java.time.Duration;

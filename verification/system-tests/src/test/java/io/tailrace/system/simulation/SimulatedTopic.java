@@ -1,7 +1,7 @@
 package io.tailrace.system.simulation;
 
-import io.tailrace.executor.consumer.DueRecord;
 import io.tailrace.executor.consumer.PartitionBarriers;
+import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import java.util.ArrayList;
 import java.util.List;

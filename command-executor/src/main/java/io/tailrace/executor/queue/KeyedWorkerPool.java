@@ -1,4 +1,4 @@
-package io.tailrace.executor.consumer;
+package io.tailrace.executor.queue;
 
 import io.tailrace.contract.Daemons;
 import java.time.Duration;
@@ -83,7 +83,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     /** Queues records of one partition, in order. */
-    synchronized void submit(PartitionAssignment assignment, Collection<DueRecord> records) {
+    public synchronized void submit(PartitionAssignment assignment, Collection<DueRecord> records) {
         if (!isActive(assignment)) {
             return;
         }
@@ -99,7 +99,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     /** Drops the queued rows of these partitions. Running rows finish, but their offsets are not committed. */
-    void revoke(Collection<PartitionAssignment> assignments) {
+    public void revoke(Collection<PartitionAssignment> assignments) {
         dropQueues(() -> assignments.forEach(PartitionAssignment::revoke));
     }
 
@@ -138,7 +138,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
      * Runs the first rows of a partition, one per worker thread, in isolation: any of them may have crashed the
      * previous owner. Call before submitting its records.
      */
-    synchronized void startIsolation(PartitionAssignment assignment) {
+    public synchronized void startIsolation(PartitionAssignment assignment) {
         assignment.suspects = workers.size();
         assignment.unsharedRows = UNSHARED_AFTER_CRASH;
     }

@@ -1,4 +1,4 @@
-package io.tailrace.executor.claim;
+package io.tailrace.executor.connection;
 
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.contract.failure.FailureKind;

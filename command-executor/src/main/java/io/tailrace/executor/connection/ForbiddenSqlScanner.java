@@ -1,4 +1,4 @@
-package io.tailrace.executor.claim;
+package io.tailrace.executor.connection;
 
 import java.util.Locale;
 import java.util.Set;

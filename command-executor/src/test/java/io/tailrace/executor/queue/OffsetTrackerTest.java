@@ -1,4 +1,4 @@
-package io.tailrace.executor.consumer;
+package io.tailrace.executor.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.tailrace.executor.claim;
+package io.tailrace.executor.connection;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;

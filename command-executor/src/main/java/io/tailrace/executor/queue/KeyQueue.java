@@ -1,4 +1,4 @@
-package io.tailrace.executor.consumer;
+package io.tailrace.executor.queue;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.tailrace.executor.claim;
+package io.tailrace.executor.connection;
 
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.postgres.SessionPurpose;

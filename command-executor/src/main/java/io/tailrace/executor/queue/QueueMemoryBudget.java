@@ -1,4 +1,4 @@
-package io.tailrace.executor.consumer;
+package io.tailrace.executor.queue;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -6,10 +6,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Divides a heap budget for queued rows equally among all partitions that this process consumes. A backlog of large
  * payloads therefore cannot exhaust the heap, and a full partition cannot stall the others. Thread-safe.
  */
-final class QueueMemoryBudget {
+public final class QueueMemoryBudget {
 
     /** A quarter of the heap. The rest is for Kafka's buffers, running payloads and handlers. */
-    static final QueueMemoryBudget PROCESS_WIDE =
+    public static final QueueMemoryBudget PROCESS_WIDE =
             new QueueMemoryBudget(Runtime.getRuntime().maxMemory() / 4);
 
     private final long totalBytes;
@@ -19,11 +19,11 @@ final class QueueMemoryBudget {
         this.totalBytes = totalBytes;
     }
 
-    void adjustPartitionCount(int delta) {
+    public void adjustPartitionCount(int delta) {
         partitions.addAndGet(delta);
     }
 
-    long bytesPerPartition() {
+    public long bytesPerPartition() {
         return totalBytes / Math.max(1, partitions.get());
     }
 }

@@ -1,4 +1,4 @@
-package io.tailrace.executor.consumer;
+package io.tailrace.executor.queue;
 
 import io.tailrace.broker.offsets.OffsetMetadata;
 import java.util.ArrayList;
@@ -115,7 +115,7 @@ public final class OffsetTracker {
      *
      * @param maxBytes the current heap budget for queued rows
      */
-    OffsetTracker(OffsetMetadata committed, LongSupplier maxBytes) {
+    public OffsetTracker(OffsetMetadata committed, LongSupplier maxBytes) {
         this.maxBytes = maxBytes;
         this.next = committed.offset();
         this.end = Math.max(committed.offset(), committed.readUpTo());
@@ -130,7 +130,7 @@ public final class OffsetTracker {
      * @param size estimated heap size in bytes
      * @return true to queue the row now; false if it is deferred, already queued or settled
      */
-    synchronized boolean offer(long offset, Object key, long size) {
+    public synchronized boolean offer(long offset, Object key, long size) {
         boolean firstRead = advance(offset);
         boolean inherited = inheritedOffsets.remove(offset);
         DeferredRows deferred = deferredByKey.get(key);
@@ -157,7 +157,7 @@ public final class OffsetTracker {
     }
 
     /** Registers a record that needs no processing. Returns false if it was read before. */
-    synchronized boolean skip(long offset) {
+    public synchronized boolean skip(long offset) {
         inheritedOffsets.remove(offset);
         return advance(offset);
     }
@@ -166,7 +166,7 @@ public final class OffsetTracker {
      * Advances past offsets that poll does not return, such as transaction markers. All earlier records must have been
      * offered.
      */
-    synchronized void advanceTo(long position) {
+    public synchronized void advanceTo(long position) {
         next = Math.max(next, position);
         end = Math.max(end, next);
     }
@@ -195,7 +195,7 @@ public final class OffsetTracker {
      * Starts or ends a reread, and returns the offset to which the consumer must seek, if any. Call after offering all
      * polled records.
      */
-    synchronized OptionalLong nextSeek() {
+    public synchronized OptionalLong nextSeek() {
         if (rereading) {
             boolean caughtUp = next >= end;
             if (!caughtUp
@@ -231,7 +231,7 @@ public final class OffsetTracker {
     }
 
     /** Returns the offset and metadata to commit. The offset never decreases. */
-    synchronized OffsetMetadata commitMetadata() {
+    public synchronized OffsetMetadata commitMetadata() {
         TreeMap<Long, Object> rows = new TreeMap<>();
         unsettled.forEach((offset, row) -> rows.put(offset, row.key()));
         deferredByKey.forEach((key, deferred) -> rows.put(deferred.row, key));
@@ -261,15 +261,15 @@ public final class OffsetTracker {
         return first;
     }
 
-    synchronized boolean isFull() {
+    public synchronized boolean isFull() {
         return unsettled.size() >= PAUSE_THRESHOLD || bytes >= maxBytes.getAsLong();
     }
 
-    synchronized boolean hasRoom() {
+    public synchronized boolean hasRoom() {
         return unsettled.size() <= RESUME_THRESHOLD && bytes <= maxBytes.getAsLong() / 2;
     }
 
-    synchronized int unsettledCount() {
+    public synchronized int unsettledCount() {
         return unsettled.size();
     }
 }

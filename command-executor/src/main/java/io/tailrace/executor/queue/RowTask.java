@@ -1,4 +1,4 @@
-package io.tailrace.executor.consumer;
+package io.tailrace.executor.queue;
 
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

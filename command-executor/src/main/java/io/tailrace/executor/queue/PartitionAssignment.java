@@ -1,4 +1,4 @@
-package io.tailrace.executor.consumer;
+package io.tailrace.executor.queue;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
  * <p>A reassigned partition gets a new instance, so tasks of the old assignment cannot advance its offset. The package-private
  * fields are guarded by the lock of {@link KeyedWorkerPool}.
  */
-final class PartitionAssignment {
+public final class PartitionAssignment {
 
     private static final long SAMPLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -32,16 +32,16 @@ final class PartitionAssignment {
     /** How many more submitted rows are excluded from shared transactions. */
     int unsharedRows;
 
-    PartitionAssignment(TopicPartition partition, OffsetTracker offsetTracker) {
+    public PartitionAssignment(TopicPartition partition, OffsetTracker offsetTracker) {
         this.partition = partition;
         this.offsetTracker = offsetTracker;
     }
 
-    TopicPartition partition() {
+    public TopicPartition partition() {
         return partition;
     }
 
-    OffsetTracker offsetTracker() {
+    public OffsetTracker offsetTracker() {
         return offsetTracker;
     }
 
@@ -57,7 +57,7 @@ final class PartitionAssignment {
      * Records the time of a poll that starts at this offset. Keeps about one entry per second, since a row may run for
      * days.
      */
-    void recordPoll(long offset) {
+    public void recordPoll(long offset) {
         long now = System.nanoTime();
         int size = batches.size();
         if (size >= 2 && now - batches.get(size - 2).nanos < SAMPLE_INTERVAL_NANOS) {
@@ -71,7 +71,7 @@ final class PartitionAssignment {
     }
 
     /** Returns the {@link System#nanoTime} at which the oldest unsettled record was polled, if there is one. */
-    OptionalLong oldestUnsettledNanos() {
+    public OptionalLong oldestUnsettledNanos() {
         if (offsetTracker.unsettledCount() == 0) {
             batches.clear();
             return OptionalLong.empty();

@@ -1,4 +1,4 @@
-package io.tailrace.executor.consumer;
+package io.tailrace.executor.queue;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -35,12 +35,12 @@ public record DueRecord(
     }
 
     /** Equal for rows that must run in order: the ordering key, or the offset for an unkeyed row. A consumer reads one source. */
-    Object queueKey() {
+    public Object queueKey() {
         return Objects.requireNonNullElse(row.orderingKey(), offset);
     }
 
     /** Estimates the heap size of this record while it is queued. */
-    long heapBytes() {
+    public long heapBytes() {
         long bytes = (long) OVERHEAD_BYTES + key.length() + (value == null ? 0 : value.length());
         for (Headers.Entry header : headers.entries()) {
             bytes += header.value() == null ? 0 : header.value().length();

@@ -1,0 +1,5 @@
+/** Guards the JDBC connection that a handler works on. {@link HandlerErrorKind} decides which errors use an attempt. */
+@NullMarked
+package io.tailrace.executor.connection;
+
+import org.jspecify.annotations.NullMarked;

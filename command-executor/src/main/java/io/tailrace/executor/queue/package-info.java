@@ -1,0 +1,5 @@
+/** Holds due rows in memory until they are settled, and hands them to worker threads in order per key. */
+@NullMarked
+package io.tailrace.executor.queue;
+
+import org.jspecify.annotations.NullMarked;
