@@ -5,7 +5,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
-import io.tailrace.engine.debezium.MovedTable;
+import io.tailrace.engine.movein.MovedTable;
 import io.tailrace.engine.source.MovedTables;
 import io.tailrace.operations.StoppableSleep;
 import io.tailrace.postgres.Sql;

@@ -1,6 +1,6 @@
 package io.tailrace.cli.movein;
 
-import io.tailrace.engine.debezium.EventRouterConverter;
+import io.tailrace.engine.movein.EventRouterConverter;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -2,7 +2,7 @@ package io.tailrace.cli.movein;
 
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.debezium.MovedTable;
+import io.tailrace.engine.movein.MovedTable;
 import io.tailrace.engine.source.MovedTables;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.moved.MovedTableCheck;

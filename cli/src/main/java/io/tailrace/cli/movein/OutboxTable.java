@@ -2,8 +2,8 @@ package io.tailrace.cli.movein;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.debezium.EventRouterConverter;
-import io.tailrace.engine.debezium.MovedTable;
+import io.tailrace.engine.movein.EventRouterConverter;
+import io.tailrace.engine.movein.MovedTable;
 import io.tailrace.engine.source.MovedTables;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;

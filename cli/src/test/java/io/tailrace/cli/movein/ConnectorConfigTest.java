@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.StartRefused;
-import io.tailrace.engine.debezium.EventRouterConverter;
-import io.tailrace.engine.debezium.MovedTable;
+import io.tailrace.engine.movein.EventRouterConverter;
+import io.tailrace.engine.movein.MovedTable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.tailrace.cli.movein;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.engine.debezium.MovedTable;
+import io.tailrace.engine.movein.MovedTable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -221,7 +221,7 @@ class ArchitectureTest {
         noClasses()
                 .that(inMainCode())
                 .and()
-                .resideOutsideOfPackages(ROOT + "engine.debezium..", ROOT + "proof.child..")
+                .resideOutsideOfPackages(ROOT + "engine.debezium..", ROOT + "engine.movein..", ROOT + "proof.child..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.debezium..")

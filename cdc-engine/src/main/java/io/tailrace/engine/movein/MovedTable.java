@@ -1,4 +1,4 @@
-package io.tailrace.engine.debezium;
+package io.tailrace.engine.movein;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.tailrace.engine.debezium;
+package io.tailrace.engine.movein;
 
 import io.debezium.converters.BinaryDataConverter;
 import io.debezium.transforms.outbox.EventRouter;

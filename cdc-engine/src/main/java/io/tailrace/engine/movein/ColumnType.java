@@ -1,4 +1,4 @@
-package io.tailrace.engine.debezium;
+package io.tailrace.engine.movein;
 
 import io.debezium.data.Json;
 import io.debezium.data.Uuid;

@@ -1,0 +1,8 @@
+/**
+ * Converts the rows of an outbox table that was taken over from Debezium to the records that Debezium would have
+ * written.
+ */
+@NullMarked
+package io.tailrace.engine.movein;
+
+import org.jspecify.annotations.NullMarked;
