@@ -2,7 +2,7 @@ package io.tailrace.system.setups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.system.FreePorts;
+import io.tailrace.system.fixture.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;

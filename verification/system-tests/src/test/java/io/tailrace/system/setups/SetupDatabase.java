@@ -1,7 +1,7 @@
 package io.tailrace.system.setups;
 
 import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.system.FreePorts;
+import io.tailrace.system.fixture.FreePorts;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

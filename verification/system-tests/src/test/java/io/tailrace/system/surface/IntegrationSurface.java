@@ -3,7 +3,7 @@ package io.tailrace.system.surface;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.connect.CaptureConnector;
-import io.tailrace.system.RepositoryFiles;
+import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
-import io.tailrace.system.RepositoryFiles;
+import io.tailrace.system.fixture.RepositoryFiles;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.ReleasedSurface;
 import io.tailrace.testkit.Stack;

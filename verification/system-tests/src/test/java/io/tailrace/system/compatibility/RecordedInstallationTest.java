@@ -1,0 +1,293 @@
+package io.tailrace.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.operations.command.CommandAdmin;
+import io.tailrace.operations.command.PauseAdmin;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.replay.Replay;
+import io.tailrace.system.fixture.AliasHandler;
+import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.system.fixture.ChildPart;
+import io.tailrace.system.fixture.EffectHandler;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.system.fixture.TestApplication;
+import io.tailrace.system.fixture.TestPipeline;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests that this build finishes the rows stored by an earlier release, once each and in key order. Each archive has
+ * rows in every state, and was created by running {@link #record} on its release.
+ */
+@RealParts
+class RecordedInstallationTest {
+
+    /** System property with the file name of the archive to create. */
+    private static final String RECORD_PROPERTY = "installation.record";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String REPAIR_SWITCH = "mended";
+    private static final String PAUSED = "shop.paused";
+    private static final String MISSING = "shop.missing";
+    /** Advisory lock that blocks the handler, so that the executor is killed during a run. */
+    private static final int LOCK = 7;
+
+    @TempDir
+    Path directory;
+
+    /** @param migrated false when the parts are upgraded before the schema */
+    @ParameterizedTest
+    @CsvSource({
+        "installation-0.1.0.zip.gz, true",
+        "installation-0.1.0.zip.gz, false",
+        "installation-0.2.0.zip.gz, true",
+        "installation-0.2.0.zip.gz, false"
+    })
+    void everyRowArrivesOnce(String recorded, boolean migrated, Stack stack) throws Exception {
+        try (InputStream file =
+                        Objects.requireNonNull(RecordedInstallationTest.class.getResourceAsStream("/" + recorded));
+                ArchivedInstallation installation = ArchivedInstallation.restore(file, stack, directory)) {
+            // One router task restores its state from the changelogs; the others use their local stores.
+            TestPipeline.deleteRecursively(directory.resolve("state/shop.router/0_1"));
+            TestApplication app = TestApplication.attach(stack);
+            movePosition(app, installation.bootstrapServers());
+            try (TestPipeline pipeline = migrated
+                    ? TestPipeline.migrated(stack, installation.settings())
+                    : TestPipeline.unmigrated(stack, installation.settings())) {
+                pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+                try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING)) {
+                    executor.start();
+                    app.insertCommand("done", "{\"n\":3}");
+                    app.insertEvent("shop.order", "event-done", 3);
+                    unblockAllRows(app, pipeline);
+                    awaitAllDone(app);
+                }
+                assertOnceAndInOrder(app, installation.bootstrapServers(), pipeline.destination("shop"));
+                assertThat(app.queryLong("SELECT sum(attempts) FROM " + TestApplication.COMMANDS
+                                + " WHERE ordering_key IN ('done', 'due', 'raw', 'later')"))
+                        .as("attempts of commands that never fail")
+                        .isZero();
+            }
+        }
+    }
+
+    /** Points the recorded position at the WAL and the publication of the test's database. All other fields stay as recorded. */
+    private static void movePosition(TestApplication app, String bootstrapServers) throws Exception {
+        var last = TopicReader.on(bootstrapServers).read(ArchivedInstallation.NAME + ".positions").stream()
+                .reduce((before, after) -> after)
+                .orElseThrow();
+        ObjectNode position = (ObjectNode) new ObjectMapper().readTree(last.value());
+        position.put("systemId", app.queryString("SELECT system_identifier FROM pg_control_system()"))
+                .put("publicationId", app.queryString("SELECT oid FROM pg_publication"))
+                .put("lsnCommit", app.queryString("SELECT pg_current_wal_flush_lsn()"))
+                .put("txId", 0)
+                .put("lsn", "0/0")
+                .put("index", 0);
+        if (position.has("publicationVersion")) {
+            position.put("publicationVersion", app.queryString("""
+                    SELECT format('%s/%s ', pubowner, xmin)
+                        || (SELECT string_agg(format('%s/%s', oid, xmin), ' ' ORDER BY prrelid) FROM pg_publication_rel)
+                    FROM pg_publication"""));
+        }
+        try (var producer = new KafkaProducer<>(
+                Map.<String, Object>of("bootstrap.servers", bootstrapServers),
+                new ByteArraySerializer(),
+                new ByteArraySerializer())) {
+            producer.send(new ProducerRecord<>(
+                            last.topic(), last.key(), position.toString().getBytes(StandardCharsets.UTF_8)))
+                    .get();
+        }
+    }
+
+    /** Performs the operator actions that let all waiting and dead rows finish. */
+    private static void unblockAllRows(TestApplication app, TestPipeline pipeline) throws Exception {
+        app.switchOn(REPAIR_SWITCH);
+        assertThat(new PauseAdmin(pipeline.config().source()).resume(PAUSED)).isTrue();
+        UUID later = UUID.fromString(
+                app.queryString("SELECT id FROM " + TestApplication.COMMANDS + " WHERE ordering_key = 'later'"));
+        assertThat(new CommandAdmin(pipeline.config().source()).runNow(later)).isEqualTo(CommandAdmin.ActionResult.OK);
+        for (String channel : List.of(Topics.COMMANDS, BillingHandler.BILLING)) {
+            assertThat(pipeline.deadLetters()
+                            .replay(
+                                    channel,
+                                    DeadLetterFilter.ALL,
+                                    new Replay.OperatorRequest(UUID.randomUUID().toString(), "tester", false))
+                            .count(Replay.Outcome.REPLAYED))
+                    .as("dead letters of %s", channel)
+                    .isEqualTo(1);
+        }
+    }
+
+    static void awaitAllDone(TestApplication app) {
+        await("commands and deliveries done")
+                .atMost(TIMEOUT)
+                .pollInterval(Duration.ofMillis(100))
+                .untilAsserted(() -> {
+                    assertThat(app.queryString("SELECT string_agg(command_name || ' ' || ordering_key, ', ') FROM "
+                                    + TestApplication.COMMANDS + " WHERE status <> 'COMPLETED'"))
+                            .isEqualTo("null");
+                    assertThat(app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE status = 'COMPLETED'"))
+                            .isEqualTo(app.queryLong("SELECT count(*) FROM " + TestApplication.EVENTS
+                                    + " WHERE event_name = 'shop.order'"));
+                });
+    }
+
+    static void assertOnceAndInOrder(TestApplication app, String bootstrapServers, String destination)
+            throws Exception {
+        String rows = "(SELECT id FROM " + TestApplication.COMMANDS + " UNION ALL SELECT id FROM "
+                + TestApplication.EVENTS + " WHERE event_name = 'shop.order')";
+        assertThat(app.effects())
+                .extracting(TestApplication.Effect::commandId)
+                .doesNotHaveDuplicates()
+                .hasSize((int) app.queryLong("SELECT count(*) FROM " + rows + " row"));
+        for (String key : app.queryString("SELECT string_agg(DISTINCT key, ' ') FROM app.effect")
+                .split(" ", -1)) {
+            assertThat(app.effectsOf(key)).as(key).isSorted();
+        }
+        assertThat(TopicReader.on(bootstrapServers).read(destination))
+                .extracting(record -> TopicReader.header(record, "ce_id"))
+                .doesNotHaveDuplicates()
+                .hasSize((int) app.queryLong(
+                        "SELECT count(*) FROM " + TestApplication.EVENTS + " WHERE event_name = 'shop.order'"));
+    }
+
+    /** Records the archive for the current build. */
+    @Test
+    @EnabledIfSystemProperty(named = RECORD_PROPERTY, matches = ".+")
+    void record(Stack stack) throws Exception {
+        TestApplication app = TestApplication.create(stack);
+        try (ArchivedInstallation installation = ArchivedInstallation.create(stack, directory.resolve("data"));
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            try (CommandExecutor executor = executor(pipeline, PAUSED)) {
+                new PauseAdmin(pipeline.config().source()).pause(PAUSED, "tester", "stocktaking");
+                executor.start();
+                createRowsInEveryState(app);
+            }
+            killExecutorDuringRun(stack, app, pipeline, BillingHandler.writeServiceFile(directory.resolve("classes")));
+            // A due command that no executor has read.
+            app.insertCommand("due", "{\"n\":1}");
+            awaitRecords(installation, "commands", "due");
+            pipeline.stop(PipelineStage.ROUTER);
+            // Rows that are captured but not routed.
+            app.insertCommand("raw", "{\"n\":1}");
+            app.insertEvent("shop.order", "event-raw", 1);
+            awaitRecords(installation, "raw.commands", "raw");
+            awaitRecords(installation, "raw.events", "event-raw");
+            pipeline.stop(PipelineStage.ENGINE);
+            installation.save(pipeline.config(), Path.of("src/test/resources", System.getProperty(RECORD_PROPERTY)));
+        }
+    }
+
+    private static void createRowsInEveryState(TestApplication app) throws Exception {
+        for (int n = 1; n <= 2; n++) {
+            app.insertCommand("done", "{\"n\":" + n + "}");
+            app.insertEvent("shop.order", "event-done", n);
+            // The first command fails and blocks the second.
+            app.insertCommand("waits", "{\"n\":" + n + ",\"unless\":\"" + REPAIR_SWITCH + "\"}");
+            app.insertCommand("stops", "{\"n\":" + n + ",\"rejectUnless\":\"" + REPAIR_SWITCH + "\"}");
+            for (String name : List.of(PAUSED, MISSING)) {
+                String payload = "{\"n\":" + n + "}";
+                app.inTransaction(connection -> TestApplication.insertCommand(connection, name, name, payload));
+            }
+            for (String failureMode : List.of("needs", "unless")) {
+                String payload = "{\"n\":" + n + ",\"" + failureMode + "\":\"" + REPAIR_SWITCH + "\"}";
+                app.inTransaction(connection -> {
+                    try (Statement insert = connection.createStatement()) {
+                        return insert.execute("INSERT INTO " + TestApplication.EVENTS
+                                + " (event_name, ordering_key, payload) VALUES ('shop.order', 'event-" + failureMode
+                                + "', '"
+                                + payload
+                                + "')");
+                    }
+                });
+            }
+        }
+        app.inTransaction(connection -> {
+            try (Statement insert = connection.createStatement()) {
+                return insert.execute(
+                        "INSERT INTO " + TestApplication.COMMANDS
+                                + " (command_name, ordering_key, payload, run_at) VALUES ('shop.work', 'later', '{\"n\":1}', '2999-01-01')");
+            }
+        });
+        app.insertEvent("nowhere.to-go", null, 1);
+        await("rows in every state").atMost(TIMEOUT).untilAsserted(() -> {
+            assertThat(app.effects()).hasSize(4);
+            assertThat(app.queryString(
+                            "SELECT string_agg(ordering_key || ' ' || status || ' ' || coalesce(hold, ''), ', ' ORDER BY ordering_key)"
+                                    + " FROM " + TestApplication.COMMANDS
+                                    + " WHERE turn > 0 AND status <> 'COMPLETED'"))
+                    .contains(
+                            "shop.missing PENDING shop.missing",
+                            "shop.paused PENDING shop.paused",
+                            "stops DEAD",
+                            "waits PENDING");
+            assertThat(app.queryString("SELECT string_agg(ordering_key || ' ' || status, ', ') FROM tailrace.delivery"))
+                    .contains("event-needs PENDING", "event-unless DEAD");
+        });
+    }
+
+    private static void killExecutorDuringRun(Stack stack, TestApplication app, TestPipeline pipeline, Path handlers)
+            throws Exception {
+        try (Connection holder = stack.connect();
+                Statement lock = holder.createStatement()) {
+            lock.execute("SELECT pg_advisory_lock(" + LOCK + ")");
+            ChildPart executor = pipeline.startChild(PipelineStage.EXECUTOR, handlers);
+            executor.awaitReady();
+            app.insertCommand("runs", "{\"n\":1,\"lock\":" + LOCK + "}");
+            await("the handler is running")
+                    .atMost(TIMEOUT)
+                    .until(() ->
+                            app.queryLong("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
+                                    > 0);
+            executor.kill();
+        }
+    }
+
+    private static void awaitRecords(ArchivedInstallation installation, String topic, String key) {
+        TopicReader.on(installation.bootstrapServers())
+                .await(
+                        "a record of " + key,
+                        records -> records.stream().anyMatch(record -> key.equals(TopicReader.text(record.key()))),
+                        TIMEOUT,
+                        ArchivedInstallation.NAME + "." + topic);
+    }
+
+    private static CommandExecutor executor(TestPipeline pipeline, String... aliases) {
+        Handlers handlers = Handlers.builder()
+                .add(new EffectHandler())
+                .add(new BillingHandler())
+                .add(new AliasHandler(Set.of(aliases)))
+                .build();
+        return new CommandExecutor(pipeline.config(), handlers, new SimpleMeterRegistry(), Clock.systemUTC());
+    }
+}

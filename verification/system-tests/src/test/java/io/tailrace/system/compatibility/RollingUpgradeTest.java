@@ -1,0 +1,165 @@
+package io.tailrace.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.system.fixture.ChildPart;
+import io.tailrace.system.fixture.PipelineSettings;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.system.fixture.TestApplication;
+import io.tailrace.system.fixture.TestPipeline;
+import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests upgrading and downgrading each part between a release and this build. {@code verification/system-tests/with-release.sh}
+ * builds the release and runs this test.
+ */
+@RealParts
+@EnabledIfSystemProperty(named = RollingUpgradeTest.RELEASE, matches = ".+")
+class RollingUpgradeTest {
+
+    /** System property with the directory of the release's jars. */
+    static final String RELEASE = "tailrace.release";
+
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
+    private static final int KEYS = 4;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void eachPartCanBeUpgradedAndDowngraded(Stack stack) throws Exception {
+        TestApplication app = TestApplication.create(stack);
+        Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
+        Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
+        Path config = Files.writeString(
+                directory.resolve("release.yml"),
+                settings(PipelineSettings.of(stack, directory)).yaml());
+        try (ChildJvm migration = ChildJvm.of(ChildPart.MAIN_CLASS)
+                .classPath(release)
+                .arguments("db", "migrate", "--config", config.toString())
+                .start()) {
+            assertThat(migration.awaitExit(START_TIMEOUT))
+                    .as(() -> String.join("\n", migration.output()))
+                    .isZero();
+        }
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, RollingUpgradeTest::settings)) {
+            PartReplacer replacer = new PartReplacer(app, pipeline);
+            replacer.replace(PipelineStage.ROUTER, release);
+            replacer.replace(PipelineStage.EXECUTOR, release);
+            replacer.replace(PipelineStage.ENGINE, release);
+            replacer.replace(PipelineStage.ROUTER, current);
+            replacer.replace(PipelineStage.ROUTER, release);
+            replacer.replace(PipelineStage.EXECUTOR, current);
+            replacer.replace(PipelineStage.ENGINE, current);
+            replacer.replace(PipelineStage.EXECUTOR, release);
+            replacer.replace(PipelineStage.ENGINE, release);
+            replacer.replace(PipelineStage.ROUTER, current);
+            replacer.replace(PipelineStage.EXECUTOR, current);
+            replacer.replace(PipelineStage.ENGINE, current);
+            RecordedInstallationTest.awaitAllDone(app);
+            RecordedInstallationTest.assertOnceAndInOrder(app, stack.bootstrapServers(), pipeline.destination("shop"));
+        }
+    }
+
+    private static PipelineSettings settings(PipelineSettings settings) {
+        return settings.route("shop.*")
+                .subscription(BillingHandler.BILLING, "shop.order")
+                .sessionTimeout(Duration.ofSeconds(2));
+    }
+
+    /** Replaces a running part with another version and commits rows while it starts. Some of the rows need a retry. */
+    private static final class PartReplacer {
+        private final TestApplication app;
+        private final TestPipeline pipeline;
+        private int n;
+
+        PartReplacer(TestApplication app, TestPipeline pipeline) {
+            this.app = app;
+            this.pipeline = pipeline;
+        }
+
+        void replace(PipelineStage stage, Path classes) throws SQLException {
+            ChildPart child = pipeline.startChild(stage, classes);
+            n++;
+            for (int key = 0; key < KEYS; key++) {
+                app.insertEvent("shop.order", "event-" + key, n);
+                app.insertCommand("command-" + key, "{\"n\":" + n + ",\"fail\":" + key % 2 + "}");
+            }
+            child.awaitReady();
+        }
+    }
+
+    @Test
+    void devOpensDataDirectoryOfRelease() throws Exception {
+        try (ChildJvm dev = startDev(releaseClassPath())) {
+            insert(1);
+            dev.terminate();
+            dev.awaitExit(START_TIMEOUT);
+        }
+        try (ChildJvm dev = startDev(directory)) {
+            insert(2);
+            Matcher kafka = Pattern.compile("bootstrap-servers: (\\S+)").matcher(config());
+            assertThat(kafka.find()).isTrue();
+            await("the topic exists")
+                    .atMost(START_TIMEOUT)
+                    .ignoreException(IllegalStateException.class)
+                    .until(() -> !TopicReader.on(kafka.group(1))
+                            .read("dev.events.shop")
+                            .isEmpty());
+            assertThat(TopicReader.on(kafka.group(1)).awaitCount(2, START_TIMEOUT, "dev.events.shop"))
+                    .extracting(record -> TopicReader.text(record.value()))
+                    .containsExactly("1", "2");
+            dev.terminate();
+            dev.awaitExit(START_TIMEOUT);
+        }
+    }
+
+    private ChildJvm startDev(Path classes) {
+        ChildJvm dev = ChildJvm.of(ChildPart.MAIN_CLASS)
+                .classPath(classes)
+                .property("logback.configurationFile", "logback.xml")
+                .heap("768m")
+                .arguments("dev", "--data", directory.resolve("dev").toString())
+                .start();
+        dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
+        return dev;
+    }
+
+    private void insert(int n) throws Exception {
+        Matcher port = Pattern.compile("port: (\\d+)").matcher(config());
+        assertThat(port.find()).isTrue();
+        try (Connection connection = DriverManager.getConnection(
+                        "jdbc:postgresql://127.0.0.1:" + port.group(1) + "/app?user=postgres");
+                Statement statement = connection.createStatement()) {
+            statement.execute(
+                    "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('shop.order', 'k', '" + n
+                            + "')");
+        }
+    }
+
+    private String config() throws Exception {
+        return Files.readString(directory.resolve("dev/tailrace.yml"));
+    }
+
+    private static Path releaseClassPath() {
+        return Path.of(System.getProperty(RELEASE, ""), "*");
+    }
+}

@@ -1,0 +1,257 @@
+package io.tailrace.system.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.system.fixture.TestApplication;
+import io.tailrace.system.fixture.TestPipeline;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests a subscription whose topics, event patterns or offsets change while it runs or is stopped. */
+@RealParts
+class TopicChangesTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final int KEYS = 12;
+
+    private final List<CommandExecutor> executors = new ArrayList<>();
+    private TestApplication app;
+    private TestPipeline pipeline;
+    private Admin admin;
+    private String sales;
+
+    @BeforeEach
+    void start(Stack stack) throws Exception {
+        app = TestApplication.create(stack);
+        admin = stack.admin();
+        pipeline = TestPipeline.migrated(
+                stack,
+                settings -> settings.route("sales.*")
+                        .route("stock.*")
+                        .sessionTimeout(Duration.ofSeconds(6))
+                        .subscription("billing", "sales.*")
+                        .with("subscriptions.billing.from", "latest"));
+        pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+        sales = pipeline.destination("sales");
+        startExecutor();
+        publish("sales.order", 1);
+        awaitHandled(1);
+    }
+
+    @AfterEach
+    void stop() {
+        stopExecutors();
+        pipeline.close();
+        admin.close();
+    }
+
+    @Test
+    @Tag("ci")
+    void addedPartitionsAreReadInOrder() throws Exception {
+        increasePartitions(sales, 6);
+        publish("sales.order", 2);
+        awaitHandled(1, 2);
+
+        stopExecutors();
+        // Slow events, which those in a new partition would overtake if it were read too early.
+        pipeline.stack()
+                .execute(
+                        "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) SELECT 'sales.order', 'k' || k,"
+                                + " json_build_object('n', 3, 'sleepMs', 100) FROM generate_series(1, " + KEYS + ") k");
+        awaitRouted(sales, 3);
+        increasePartitions(sales, 12);
+        publish("sales.order", 4);
+        awaitRouted(sales, 4);
+        startExecutor();
+        awaitHandled(1, 2, 3, 4);
+    }
+
+    @Test
+    @Tag("long")
+    void recreatedTopicIsReadFromItsFirstRecord() throws Exception {
+        recreateSalesTopic();
+        publish("sales.order", 2);
+        publish("sales.order", 3);
+        awaitHandled(1, 2, 3);
+
+        stopExecutors();
+        recreateSalesTopic();
+        publish("sales.order", 4);
+        awaitRouted(sales, 1);
+        startExecutor();
+        awaitHandled(1, 2, 3, 4);
+    }
+
+    @Test
+    @Tag("ci")
+    void addedPatternStartsAtTheEndBesideAnOlderExecutor() throws Exception {
+        publish("stock.moved", 2);
+        awaitRouted(pipeline.destination("stock"), 1);
+        pipeline.configure(settings -> settings.subscription("billing", "sales.*", "stock.*"));
+        startExecutor();
+        publish("stock.moved", 3);
+        awaitHandled(1, 3);
+        assertThat(executors).noneMatch(each -> each.health().state() == Health.State.FAILED);
+    }
+
+    @Test
+    @Tag("long")
+    void olderExecutorSkipsNoEventOfAnAddedPattern() throws Exception {
+        stopExecutors();
+        pipeline.configure(settings -> settings.subscription("billing", "sales.order"));
+        startExecutor();
+        pipeline.configure(settings -> settings.subscription("billing", "sales.order", "sales.refund"));
+        startExecutor();
+        publish("sales.refund", 2);
+        publish("sales.order", 3);
+        awaitHandled(1, 2, 3);
+
+        executors.remove(1).close();
+        publish("sales.order", 4);
+        awaitHandled(1, 2, 3, 4);
+    }
+
+    @Test
+    @Tag("ci")
+    void eventsThatOnlyNarrowerExecutorsHaveReadAreHandledLater() throws Exception {
+        stopExecutors();
+        pipeline.configure(settings -> settings.subscription("billing", "sales.order"));
+        startExecutor();
+        publish("sales.refund", 2);
+        publish("sales.order", 3);
+        awaitHandled(1, 3);
+
+        stopExecutors();
+        pipeline.configure(settings -> settings.subscription("billing", "sales.order", "sales.refund"));
+        startExecutor();
+        publish("sales.order", 4);
+
+        awaitHandled(1, 3, 2, 4);
+    }
+
+    @Test
+    @Tag("long")
+    void expiredOffsetsAreRestored() throws Exception {
+        stopExecutors();
+        pipeline.stop(PipelineStage.ROUTER);
+        Namespace namespace = pipeline.config().namespace();
+        String source = pipeline.config().source().name();
+        for (String group : List.of(
+                namespace.routerApplicationId(),
+                namespace.executorGroup("commands", source),
+                namespace.executorGroup("billing", source))) {
+            // Kafka refuses while the group has members.
+            await().atMost(TIMEOUT)
+                    .ignoreExceptions()
+                    .untilAsserted(() ->
+                            admin.deleteConsumerGroups(List.of(group)).all().get());
+        }
+        pipeline.stack().execute("DELETE FROM tailrace.delivery");
+        publish("sales.order", 2);
+        pipeline.start(PipelineStage.ROUTER);
+        awaitRouted(sales, 2);
+        startExecutor();
+        awaitHandled(1, 2);
+        assertThat(pipeline.stack().reader().read(sales)).hasSize(2 * KEYS);
+    }
+
+    @Test
+    @Tag("long")
+    void toleratesAddedPartitionsOnTopicsWithoutConsumerGroup() throws Exception {
+        Topics topics = pipeline.topics();
+        String deadLetterTopic = topics.deadLetters(Topics.EVENTS);
+        for (String topic : List.of(deadLetterTopic, topics.auditFeed(), topics.operations(), topics.positions())) {
+            increasePartitions(topic, 7);
+        }
+        pipeline.stop(PipelineStage.ENGINE).start(PipelineStage.ENGINE);
+        stopExecutors();
+        startExecutor();
+        publish("unrouted.event", 0);
+        publish("sales.order", 2);
+        awaitHandled(1, 2);
+        assertThat(pipeline.stack().reader().awaitCount(KEYS, TIMEOUT, deadLetterTopic))
+                .allMatch(each -> each.partition() < 3);
+        for (String topic : List.of(topics.operations(), topics.positions())) {
+            assertThat(pipeline.stack().reader().read(topic)).allMatch(each -> each.partition() == 0);
+        }
+    }
+
+    private void recreateSalesTopic() throws Exception {
+        pipeline.stop(PipelineStage.ROUTER);
+        admin.deleteTopics(List.of(sales)).all().get();
+        admin.createTopics(List.of(new NewTopic(sales, 2, (short) 1))).all().get();
+        pipeline.start(PipelineStage.ROUTER);
+    }
+
+    /** Also restarts the router, whose producer would notice the new partitions only after minutes. */
+    private void increasePartitions(String topic, int partitions) throws Exception {
+        admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions)))
+                .all()
+                .get();
+        pipeline.stop(PipelineStage.ROUTER).start(PipelineStage.ROUTER);
+    }
+
+    private void publish(String name, int n) throws SQLException {
+        for (int key = 1; key <= KEYS; key++) {
+            app.insertEvent(name, "k" + key, n);
+        }
+    }
+
+    private void awaitRouted(String topic, int perKey) throws Exception {
+        await().atMost(TIMEOUT).until(() -> admin.listTopics().names().get().contains(topic));
+        pipeline.stack().reader().awaitCount(perKey * KEYS, TIMEOUT, topic);
+    }
+
+    private void awaitHandled(Integer... numbers) throws SQLException {
+        await().atMost(TIMEOUT)
+                .failFast(this::assertNoneFailed)
+                .until(() -> app.effects().size() >= numbers.length * KEYS);
+        for (int key = 1; key <= KEYS; key++) {
+            assertThat(app.effectsOf("k" + key)).containsExactly(numbers);
+        }
+    }
+
+    private void assertNoneFailed() {
+        assertThat(executors).map(CommandExecutor::health).noneMatch(health -> health.state() == Health.State.FAILED);
+    }
+
+    private void startExecutor() {
+        CommandExecutor executor = new CommandExecutor(
+                pipeline.config(),
+                Handlers.builder().add(new BillingHandler()).build(),
+                new SimpleMeterRegistry(),
+                Clock.systemUTC());
+        executors.add(executor);
+        executor.start();
+        await().atMost(TIMEOUT)
+                .failFast(this::assertNoneFailed)
+                .until(() -> executor.health().isReady());
+    }
+
+    private void stopExecutors() {
+        executors.forEach(CommandExecutor::close);
+        executors.clear();
+    }
+}

@@ -1,0 +1,222 @@
+package io.tailrace.system.operations;
+
+import static io.tailrace.operations.verify.Verdict.DEAD;
+import static io.tailrace.operations.verify.Verdict.DELIVERED;
+import static io.tailrace.operations.verify.Verdict.WAITING;
+import static io.tailrace.system.fixture.BillingHandler.BILLING;
+import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
+import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Plants each kind of loss. {@code verify} must name its rows, and be clean after the remedy that it prints. */
+@RealParts
+class VerifyLossesTest {
+
+    /** A broker that drops a transaction's marker loses or doubles the router's output in the same way. */
+    @Test
+    void namesDeletedAndCopiedRecordsOfDestination(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            List<UUID> ids = pipeline.app.insertEvents(SOLD, "order-1", 1, 2);
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L));
+
+            pipeline.deleteRecords(pipeline.sales);
+            pipeline.mend(pipeline.expectWrong("missing events", ids));
+            List<ConsumerRecord<byte[], byte[]>> resent = pipeline.awaitRecords(pipeline.sales, 2);
+            assertThat(resent)
+                    .map(each -> TopicReader.header(each, "ce_id"))
+                    .isEqualTo(ids.stream().map(UUID::toString).toList());
+            assertThat(resent)
+                    .map(each -> TopicReader.header(each, "tailrace-late"))
+                    .containsOnly("true");
+
+            pipeline.copy(resent.subList(0, 1), pipeline.sales, true);
+            pipeline.mend(pipeline.expectWrong("doubled events", ids.subList(0, 1)));
+            assertThat(pipeline.parts.run("verify -o json")).contains("\"result\" : \"clean\"", "\"delivered\" : 2");
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void namesEventsOfRecreatedDestinationWithoutAuditFeed(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.route("sales.*", Map.of("audit", "false")))) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            UUID random = UUID.fromString(
+                    pipeline.app.queryString("INSERT INTO tailrace.outbox (id, event_name) VALUES (gen_random_uuid(), '"
+                            + SOLD + "') RETURNING id"));
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 1L));
+
+            AdminCalls.await(
+                    pipeline.admin.deleteTopics(List.of(pipeline.sales)).all());
+            await().atMost(TIMEOUT).until(() -> !pipeline.report().findings().isEmpty());
+            if (!stack.topics().contains(pipeline.sales)) {
+                pipeline.admin.createTopics(List.of(new NewTopic(pipeline.sales, 1, (short) 1)));
+            }
+            await().atMost(TIMEOUT).until(() -> stack.topics().contains(pipeline.sales));
+            pipeline.mend(pipeline.expectWrong("missing events", List.of(random)));
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 1L));
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void namesRowsWhoseOffsetsTheRouterCommittedWithAbortedOutput(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            Topics topics = pipeline.parts.topics();
+            String router = pipeline.parts.config().namespace().routerApplicationId();
+            pipeline.parts.start(PipelineStage.ENGINE);
+            List<UUID> events = pipeline.app.insertEvents(SOLD, "order-1", 1, 3);
+            pipeline.awaitClean(Topics.EVENTS, Map.of(WAITING, 3L));
+
+            pipeline.copy(pipeline.awaitRecords(topics.rawEvents(), 3), pipeline.sales, false);
+            pipeline.skip(router, topics.rawEvents());
+            String output = pipeline.expectWrong("missing events", events);
+            pipeline.parts.start(PipelineStage.ROUTER);
+            pipeline.mend(output);
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 3L));
+
+            // An aborted transaction of the engine that a later marker commits leaves such a copy.
+            pipeline.copy(pipeline.awaitRecords(topics.rawEvents(), 3).subList(0, 1), topics.rawEvents(), true);
+            pipeline.awaitRecords(pipeline.sales, 4);
+            pipeline.mend(pipeline.expectWrong("doubled events", events.subList(0, 1)));
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 3L));
+        }
+    }
+
+    /**
+     * The engine runs on beyond rows that it never published: it has skipped them in the WAL, a broker has lost its
+     * transaction, or a restored snapshot has put them below its position. A restore also takes rows that Kafka has.
+     */
+    @Test
+    @Tag("ci")
+    void namesRowsThatEngineSkipped(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            pipeline.startExecutor();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertEvent(SOLD, "order-1", 1);
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 1L));
+            pipeline.parts.stop(PipelineStage.ENGINE);
+            stack.execute("DELETE FROM tailrace.outbox");
+            UUID ordered = pipeline.app.insertEvent(SOLD, "order-1", 2);
+            UUID random = UUID.fromString(pipeline.app.queryString(
+                    "INSERT INTO tailrace.outbox (id, event_name, occurred_at) VALUES (gen_random_uuid(), '" + SOLD
+                            + "', '2001-01-01') RETURNING id"));
+            UUID command = pipeline.app.insertCommand("order-1", "{}");
+            await().atMost(TIMEOUT)
+                    .ignoreExceptions()
+                    .untilAsserted(() -> stack.execute("SELECT pg_replication_slot_advance('%s', pg_current_wal_lsn())"
+                            .formatted(pipeline.parts.config().slot())));
+            assertThat(pipeline.parts.run("verify --wait 0", 3))
+                    .contains("3 rows: the engine has not read all commits");
+
+            pipeline.parts.run("engine recover --accept-gap");
+            pipeline.parts.start(PipelineStage.ENGINE);
+            String output = pipeline.parts.run("verify", 1);
+            assertThat(output)
+                    .contains(
+                            "missing events " + ordered,
+                            "missing events " + random,
+                            "missing commands " + command,
+                            "3 missing");
+
+            pipeline.parts.stop(PipelineStage.ENGINE);
+            pipeline.mend(output);
+            pipeline.parts.start(PipelineStage.ENGINE);
+            pipeline.awaitClean(Topics.COMMANDS, Map.of(DELIVERED, 1L));
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 3L));
+            assertThat(pipeline.app.effects()).hasSize(1);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void namesRowsThatExecutorsPassedAndDeadLettersThatKafkaLost(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
+            Topics topics = pipeline.parts.topics();
+            pipeline.startExecutor();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertEvent(SOLD, "order-1", 1);
+            UUID dead = pipeline.app.insertCommand(null, "{\"rejectUnless\": \"never\"}");
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
+            pipeline.awaitRecords(topics.deadLetters(Topics.COMMANDS), 1);
+            pipeline.stopExecutor();
+
+            List<UUID> events = pipeline.app.insertEvents(SOLD, "order-1", 2, 2);
+            UUID command = pipeline.app.insertCommand("order-1", "{}");
+            pipeline.awaitRecords(topics.commands(), 2);
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L, WAITING, 2L));
+
+            pipeline.skip(pipeline.executorGroup(Topics.COMMANDS), topics.commands());
+            AdminCalls.await(pipeline.admin
+                    .incrementalAlterConfigs(Map.of(
+                            new ConfigResource(ConfigResource.Type.TOPIC, topics.deadLetters(Topics.COMMANDS)),
+                            List.of(new AlterConfigOp(
+                                    new ConfigEntry("cleanup.policy", "compact,delete"), AlterConfigOp.OpType.SET))))
+                    .all());
+            await().atMost(TIMEOUT)
+                    .ignoreExceptions()
+                    .untilAsserted(() -> pipeline.deleteRecords(topics.deadLetters(Topics.COMMANDS)));
+            await().atMost(TIMEOUT).until(() -> pipeline.report().findings().size() == 2);
+            pipeline.mend(pipeline.expectWrong("missing commands", List.of(dead, command)));
+
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
+            String skipped = pipeline.expectWrong("missing billing", events);
+            assertThat(skipped).containsPattern("reconcile --subscription billing --since \\S+ --until \\S+");
+            pipeline.mend(skipped);
+
+            pipeline.startExecutor();
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 3L));
+            pipeline.awaitClean(Topics.COMMANDS, Map.of(DELIVERED, 1L, DEAD, 1L));
+            assertThat(pipeline.app.effects()).hasSize(4);
+        }
+    }
+
+    /** An executor that takes a pattern for new after a rollback starts its topic at the end in the same way. */
+    @Test
+    @Tag("ci")
+    void namesEventsThatSubscriptionSkippedAtStartOfNewTopic(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack,
+                settings -> settings.route("stock.*")
+                        .subscription(BILLING, "sales.*", "stock.*")
+                        .with("subscriptions.billing.from", "latest"))) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertEvent(SOLD, "order-1", 1);
+            pipeline.awaitRecords(pipeline.sales, 1);
+            pipeline.startExecutor();
+            pipeline.stopExecutor();
+
+            String stock = stack.createTopic("events.stock", 1);
+            UUID skipped = pipeline.app.insertEvent("stock.moved", "item-1", 1);
+            pipeline.awaitRecords(stock, 1);
+            pipeline.skip(pipeline.executorGroup(BILLING), stock);
+            pipeline.startExecutor();
+
+            pipeline.mend(pipeline.expectWrong("missing billing", List.of(skipped)));
+            await().atMost(TIMEOUT)
+                    .until(() -> !pipeline.app.effectsOf("item-1").isEmpty());
+            assertThat(pipeline.parts.run("verify")).contains("Clean");
+        }
+    }
+}

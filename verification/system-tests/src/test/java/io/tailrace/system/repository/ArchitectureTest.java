@@ -1,0 +1,389 @@
+package io.tailrace.system.repository;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.constructors;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget;
+import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaConstructor;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.lang.ArchCondition;
+import com.tngtech.archunit.lang.ConditionEvents;
+import com.tngtech.archunit.lang.SimpleConditionEvent;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.system.fixture.RepositoryFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.Statement;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+
+/** Checks the allowed dependencies between modules and packages, and the size limits of the code. */
+class ArchitectureTest {
+
+    private static final String ROOT = "io.tailrace.";
+
+    /** Maps each module's package to the modules it may depend on. */
+    private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(
+            Map.entry("contract", Set.of()),
+            Map.entry("client", Set.of("contract")),
+            Map.entry("schema", Set.of("contract")),
+            Map.entry("postgres", Set.of("contract")),
+            Map.entry("broker", Set.of("contract")),
+            Map.entry("engine", Set.of("contract", "schema", "postgres", "broker")),
+            Map.entry("router", Set.of("contract", "broker")),
+            Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
+            Map.entry("jackson3", Set.of("executor")),
+            Map.entry("testing", Set.of("contract", "client", "executor")),
+            Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
+            Map.entry("console", Set.of("contract", "operations")),
+            Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
+            Map.entry("connect", Set.of("contract", "broker", "engine", "runtime")),
+            Map.entry(
+                    "spring",
+                    Set.of("contract", "client", "postgres", "executor", "jackson3", "testing", "runtime", "console")),
+            Map.entry("modulith", Set.of("contract", "client", "spring")),
+            Map.entry("embedded", Set.of()),
+            Map.entry("testkit", Set.of("embedded")),
+            Map.entry(
+                    "proof",
+                    Set.of("contract", "schema", "broker", "engine", "router", "executor", "operations", "embedded")),
+            Map.entry(
+                    "cli",
+                    Set.of(
+                            "runtime",
+                            "contract",
+                            "client",
+                            "schema",
+                            "broker",
+                            "postgres",
+                            "engine",
+                            "router",
+                            "executor",
+                            "operations",
+                            "console",
+                            "embedded",
+                            "proof")));
+
+    /** Packages without I/O, which can be tested in isolation. */
+    private static final String[] PURE_PACKAGES = {
+        ROOT + "router.decode..",
+        ROOT + "router.routing..",
+        ROOT + "router.lane..",
+        ROOT + "router.state..",
+        ROOT + "router.output..",
+        ROOT + "broker.store..",
+    };
+
+    /** Files exempt from the limit of 400 lines. Give a reason for each. */
+    private static final Set<String> LONG_FILES = Set.of(
+            // Lists all configuration keys in the order of the reference page.
+            "ConfigKeys.java");
+
+    private static final JavaClasses CLASSES = new ClassFileImporter()
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .importPackages("io.tailrace");
+
+    @Test
+    void modulesUseOnlyAllowedDependencies() {
+        ALLOWED_DEPENDENCIES.forEach((module, allowed) -> {
+            List<String> forbidden = ALLOWED_DEPENDENCIES.keySet().stream()
+                    .filter(other -> !other.equals(module) && !allowed.contains(other))
+                    .map(other -> ROOT + other + "..")
+                    .toList();
+            noClasses()
+                    .that()
+                    .resideInAPackage(ROOT + module + "..")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(forbidden.toArray(String[]::new))
+                    .allowEmptyShould(true)
+                    .check(CLASSES);
+        });
+        assertThat(CLASSES.stream().map(ArchitectureTest::module).distinct()).isSubsetOf(ALLOWED_DEPENDENCIES.keySet());
+    }
+
+    /** Each package is a slice, including a module's root package. */
+    @Test
+    void packagesHaveNoCycles() {
+        slices().matching(ROOT + "(**)").should().beFreeOfCycles().check(CLASSES);
+    }
+
+    @Test
+    void engineMetricsMethodsReturnVoid() {
+        methods()
+                .that()
+                .areDeclaredInClassesThat(resideInAnyPackage(ROOT + "engine..", ROOT + "postgres.."))
+                .and()
+                .areDeclaredInClassesThat()
+                .haveSimpleNameEndingWith("Metrics")
+                .and()
+                .areNotPrivate()
+                .should()
+                .haveRawReturnType(void.class)
+                .check(CLASSES);
+    }
+
+    @Test
+    void contractDependsOnlyOnJdkWithoutJdbc() {
+        classes()
+                .that()
+                .resideInAPackage(ROOT + "contract..")
+                .should()
+                .onlyDependOnClassesThat(resideInAnyPackage(ROOT + "contract..", "java..", "org.jspecify..")
+                        .and(not(resideInAPackage("java.sql.."))))
+                .allowEmptyShould(true)
+                .check(CLASSES);
+    }
+
+    @Test
+    void clientDependsOnlyOnContractAndJdk() {
+        classes()
+                .that()
+                .resideInAPackage(ROOT + "client..")
+                .should()
+                .onlyDependOnClassesThat(resideInAnyPackage(
+                        ROOT + "client..", ROOT + "contract..", "java..", "javax.sql..", "org.jspecify.."))
+                .allowEmptyShould(true)
+                .check(CLASSES);
+    }
+
+    @Test
+    void purePackagesUseNoKafkaJdbcOrLogging() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(PURE_PACKAGES)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("org.apache.kafka..", "java.sql..", "javax.sql..", "org.slf4j..")
+                .allowEmptyShould(true)
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyTopologyAndBrokerUseKafkaStreams() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(ROOT + "router.topology..", ROOT + "router.streams..", ROOT + "broker..")
+                // The gate only pauses and resumes the instance that it is given.
+                .and()
+                .doNotHaveFullyQualifiedName(ROOT + "router.destination.IntakeGate")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("org.apache.kafka.streams..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void jacksonStaysOutOfSignaturesAndJackson3IsOptional() {
+        classes().that().arePublic().should(new JacksonSignatures()).check(CLASSES);
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(ROOT + "jackson3..", ROOT + "spring..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("tools.jackson..")
+                .check(CLASSES);
+    }
+
+    /** The proof module is exempt because it runs stock Debezium for comparison. */
+    @Test
+    void onlyWalReaderUsesDebezium() {
+        noClasses()
+                .that(inMainCode())
+                .and()
+                .resideOutsideOfPackages(ROOT + "engine.debezium..", ROOT + "engine.movein..", ROOT + "proof.child..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.debezium..")
+                .check(CLASSES);
+    }
+
+    /** Other packages may pass a connection along, but may not use statements or result sets. */
+    @Test
+    void onlyListedPackagesExecuteSql() {
+        DescribedPredicate<JavaClass> statements = assignableTo(Statement.class)
+                .or(assignableTo(ResultSet.class))
+                .or(type(DriverManager.class))
+                .as("JDBC statements and rows");
+        noClasses()
+                .that(inMainCode())
+                .and()
+                .resideOutsideOfPackages(
+                        ROOT + "client..",
+                        ROOT + "schema..",
+                        ROOT + "operations..",
+                        ROOT + "postgres..",
+                        ROOT + "engine.source..",
+                        ROOT + "executor.claim..",
+                        ROOT + "executor.connection..",
+                        ROOT + "testing..",
+                        ROOT + "proof..",
+                        ROOT + "cli..")
+                // A Connection wrapper has to declare these types as return types.
+                .and(not(assignableTo(Connection.class)))
+                .should()
+                .dependOnClassesThat(statements)
+                .allowEmptyShould(true)
+                .check(CLASSES);
+    }
+
+    /** Clocks must be injected, and a shutdown must be able to end every wait. */
+    @Test
+    void mainCodeNeitherReadsSystemClockNorSleeps() {
+        noClasses()
+                .that(inMainCode())
+                .should()
+                .accessTargetWhere(
+                        describe("the target reads the system clock or sleeps", ArchitectureTest::readsTimeOrSleeps))
+                .allowEmptyShould(true)
+                .check(CLASSES);
+    }
+
+    /** Parts that wrap other parts must implement reload too, in order to forward it. */
+    @Test
+    void readersOfReloadableKeysImplementReload() {
+        Set<String> reloaded = CLASSES.get(ROOT + "runtime.parts.ConfigReloader").getMethods().stream()
+                .filter(method -> method.getName().equals("withReloadableSettings"))
+                .flatMap(method -> method.getMethodCallsFromSelf().stream())
+                .map(JavaAccess::getTarget)
+                .filter(target -> !target.getOwner().isEquivalentTo(TailraceConfig.class)
+                        && !target.getName().equals("with"))
+                .map(AccessTarget::getFullName)
+                .collect(Collectors.toSet());
+        assertThat(reloaded).as("reloadable keys").hasSizeGreaterThanOrEqualTo(2);
+        DescribedPredicate<JavaClass> implementsReload = describe(
+                "a part that can be reloaded",
+                type -> type.isAssignableTo(Part.class)
+                        && type.getMethods().stream()
+                                .anyMatch(method -> method.getName().equals("reload")));
+        noClasses()
+                .that(inMainCode())
+                // Verbs read the file once, and the proof writes it.
+                .and()
+                .resideOutsideOfPackages(ROOT + "contract..", ROOT + "runtime..", ROOT + "cli..", ROOT + "proof..")
+                .and(not(implementsReload))
+                .should()
+                .accessTargetWhere(describe(
+                        "the target is a reloadable key",
+                        access -> reloaded.contains(access.getTarget().getFullName())))
+                .check(CLASSES);
+        classes()
+                .that()
+                .resideInAPackage(ROOT + "runtime..")
+                .and()
+                .areAssignableTo(Part.class)
+                .should(be(implementsReload))
+                .check(CLASSES);
+    }
+
+    @Test
+    void everyPackageHasNullMarkedPackageInfo() {
+        classes()
+                .should(new ArchCondition<>("be in a package with a @NullMarked package-info") {
+                    @Override
+                    public void check(JavaClass type, ConditionEvents events) {
+                        boolean marked = type.getPackage().isAnnotatedWith(NullMarked.class);
+                        events.add(new SimpleConditionEvent(
+                                type, marked, type.getPackageName() + " of " + type.getSimpleName()));
+                    }
+                })
+                .check(CLASSES);
+    }
+
+    @Test
+    void constructorsHaveAtMostSevenParameters() {
+        constructors()
+                .that(describe(
+                        "are of plain classes",
+                        constructor -> !constructor.getOwner().isRecord()
+                                && !constructor.getOwner().isEnum()
+                                && !constructor.getModifiers().contains(JavaModifier.SYNTHETIC)))
+                .should(new ArchCondition<JavaConstructor>("have at most 7 parameters") {
+                    @Override
+                    public void check(JavaConstructor constructor, ConditionEvents events) {
+                        int count = constructor.getRawParameterTypes().size();
+                        events.add(new SimpleConditionEvent(
+                                constructor, count <= 7, constructor.getFullName() + " has " + count));
+                    }
+                })
+                .check(CLASSES);
+    }
+
+    @Test
+    void filesHaveAtMost400Lines() throws IOException {
+        List<String> tooLong = new ArrayList<>();
+        for (Path file : sources()) {
+            long lines = Files.readString(file).lines().count();
+            if (lines > 400 && !LONG_FILES.contains(String.valueOf(file.getFileName()))) {
+                tooLong.add(file + " has " + lines + " lines");
+            }
+        }
+        assertThat(tooLong).as("files of more than 400 lines").isEmpty();
+    }
+
+    private static List<Path> sources() throws IOException {
+        List<Path> all = RepositoryFiles.find("", ".*\\.java");
+        assertThat(all).as("source files").isNotEmpty();
+        return all;
+    }
+
+    /** Matches production code, excluding the embedded servers and test fixtures. */
+    private static DescribedPredicate<JavaClass> inMainCode() {
+        return not(resideInAnyPackage(ROOT + "embedded..", ROOT + "testkit..")).as("main code");
+    }
+
+    /** Matches both calls and method references. */
+    private static boolean readsTimeOrSleeps(JavaAccess<?> access) {
+        if (!(access.getTarget() instanceof CodeUnitAccessTarget target)) {
+            return false;
+        }
+        JavaClass owner = target.getOwner();
+        List<JavaClass> parameters = target.getRawParameterTypes();
+        return switch (target.getName()) {
+            case "currentTimeMillis" -> owner.isEquivalentTo(System.class);
+            case "now" ->
+                owner.getPackageName().equals("java.time")
+                        && parameters.stream().noneMatch(parameter -> parameter.isEquivalentTo(Clock.class));
+            case "sleep" -> owner.isAssignableTo(Thread.class) || owner.isEquivalentTo(TimeUnit.class);
+            case "<init>" -> owner.isEquivalentTo(Date.class) && parameters.isEmpty();
+            default -> false;
+        };
+    }
+
+    private static String module(JavaClass type) {
+        String rest = type.getPackageName().substring(ROOT.length());
+        int dot = rest.indexOf('.');
+        return dot < 0 ? rest : rest.substring(0, dot);
+    }
+}

@@ -1,0 +1,206 @@
+package io.tailrace.system.repository;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.Problem;
+import io.tailrace.contract.config.Surroundings;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.system.fixture.RepositoryFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import javax.tools.Diagnostic;
+import javax.tools.DiagnosticCollector;
+import javax.tools.JavaCompiler;
+import javax.tools.JavaFileObject;
+import javax.tools.StandardJavaFileManager;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks the manual's links, names, configuration and Java samples. */
+class DocumentsTest {
+
+    private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#]*)(?:#([^)]*))?\\)");
+
+    private static final Pattern PAGE = Pattern.compile("\\b(docs/[\\w/-]+\\.md)(?:#([\\w-]+))?");
+
+    private static final Pattern DECISION_NUMBER = Pattern.compile("[Dd]ecisions? \\d{4}");
+
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
+
+    private static final Pattern METRIC = Pattern.compile(
+            "\\b(tailrace_(?:engine|router|executor|upkeep|dead|pending|oldest)_\\w+?)(?:_bucket|_count|_sum)?\\b");
+
+    private static final Pattern JAVA = Pattern.compile("(?ms)^```java\n(.*?)^```");
+
+    private static final Pattern YAML = Pattern.compile("(?ms)^```yaml\n(.*?)^```");
+
+    private static final Surroundings STUB_ENVIRONMENT = new Surroundings() {
+        @Override
+        public Optional<String> variable(String name) {
+            return Optional.empty();
+        }
+
+        @Override
+        public String file(String path) {
+            return "what stands in " + path;
+        }
+    };
+
+    @Test
+    void linkTargetsExist() throws IOException {
+        for (Path document : documents()) {
+            for (MatchResult link : matches(LINK, document)) {
+                assertTarget(
+                        document, link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1)), link);
+            }
+        }
+    }
+
+    @Test
+    void yamlSamplesAreValidConfiguration() throws IOException {
+        for (Path document : documents()) {
+            for (MatchResult block : matches(YAML, document)) {
+                Map<String, Object> tree = new HashMap<>(Map.of(
+                        "namespace", "shop",
+                        "source", Map.of("database", "shop", "user", "tailrace"),
+                        "kafka", Map.of("bootstrap-servers", "localhost:9092")));
+                tree.putAll(new YAMLMapper().readValue(block.group(1), new TypeReference<Map<String, Object>>() {}));
+                if (tree.containsKey("sources")) {
+                    tree.remove("source");
+                }
+
+                List<Problem> problems =
+                        ConfigReader.read(tree, Map.of(), STUB_ENVIRONMENT).match(config -> List.of(), found -> found);
+
+                assertThat(problems).as("configuration in %s", document).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void javaSamplesCompile(@TempDir Path directory) throws IOException {
+        int samples = 0;
+        for (Path document : documents()) {
+            for (MatchResult block : matches(JAVA, document)) {
+                assertThat(compileErrors(block.group(1), directory))
+                        .as("sample in %s", document)
+                        .isEmpty();
+                samples++;
+            }
+        }
+        assertThat(samples).isPositive();
+    }
+
+    @Test
+    void everyPageIsLinked() throws IOException {
+        Set<Path> linked = new HashSet<>();
+        for (Path document : documents()) {
+            matches(LINK, document)
+                    .forEach(link ->
+                            linked.add(document.resolveSibling(link.group(1)).normalize()));
+        }
+        assertThat(linked).containsAll(RepositoryFiles.find("docs", ".*\\.md"));
+    }
+
+    @Test
+    void codeRefersToExistingPagesByPath() throws IOException {
+        for (Path file : RepositoryFiles.find("", ".*\\.(java|sql|xml|ya?ml|sh|properties)|tailrace|run|Dockerfile")) {
+            String text = Files.readString(file);
+            if (text.contains("docs/") || text.contains("ecision")) {
+                assertThat(DECISION_NUMBER.matcher(text).find())
+                        .as("%s cites a decision by number; give its path", file)
+                        .isFalse();
+                for (MatchResult page : matches(PAGE, file)) {
+                    assertTarget(file, RepositoryFiles.path(page.group(1)), page);
+                }
+            }
+        }
+    }
+
+    @Test
+    void pagesAndAlertsNameExistingMetrics() throws IOException {
+        String reference = Files.readString(RepositoryFiles.path("docs/reference/metrics.md"));
+        assertThat(RepositoryFiles.yaml("deploy/alerts.yml").findValuesAsText("expr"))
+                .isNotEmpty();
+        for (Path file : RepositoryFiles.find("", ".*\\.md|alerts(\\.test)?\\.yml|dashboard\\.json")) {
+            assertThat(matches(METRIC, file))
+                    .map(metric -> "`" + metric.group(1) + "`")
+                    .as("metrics in %s", file)
+                    .allMatch(reference::contains);
+        }
+    }
+
+    @Test
+    void everyDeadLetterReasonIsDocumented() throws IOException {
+        String page = Files.readString(RepositoryFiles.path("docs/run/dead-letters.md"));
+
+        assertThat(Arrays.stream(Reason.values()).map(Reason::text))
+                .allSatisfy(reason -> assertThat(page).contains("`" + reason + "`"));
+    }
+
+    private static void assertTarget(Path from, Path target, MatchResult link) throws IOException {
+        assertThat(target).as("%s in %s", link.group(), from).exists();
+        if (link.group(2) != null) {
+            assertThat(matches(HEADING, target))
+                    .map(heading -> heading.group(1)
+                            .toLowerCase(Locale.ROOT)
+                            .replaceAll("[^\\w -]", "")
+                            .replace(' ', '-'))
+                    .as("%s in %s", link.group(), from)
+                    .contains(link.group(2));
+        }
+    }
+
+    /** Compiles a sample and returns the errors. A sample is a class, or statements that may use {@code dataSource}. */
+    private static List<String> compileErrors(String sample, Path directory) throws IOException {
+        Matcher className = Pattern.compile("class (\\w+)").matcher(sample);
+        String name = className.find() ? className.group(1) : "Sample";
+        Path source = directory.resolve(name + ".java");
+        Files.writeString(source, className.reset().find() ? sample : asClass(sample));
+        DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
+        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+        try (StandardJavaFileManager files = compiler.getStandardFileManager(found, null, null)) {
+            List<String> options = List.of("-proc:none", "--release", "17", "-d", directory.toString());
+            compiler.getTask(null, files, found, options, null, files.getJavaFileObjects(source))
+                    .call();
+        }
+        return found.getDiagnostics().stream()
+                .filter(diagnostic -> diagnostic.getKind() == Diagnostic.Kind.ERROR)
+                .map(Object::toString)
+                .toList();
+    }
+
+    private static String asClass(String statements) {
+        String imports =
+                statements.lines().filter(line -> line.startsWith("import ")).collect(Collectors.joining("\n"));
+        String body =
+                statements.lines().filter(line -> !line.startsWith("import ")).collect(Collectors.joining("\n"));
+        return imports + "\nclass Sample { void run(javax.sql.DataSource dataSource) throws Exception {\n" + body
+                + "\n}}";
+    }
+
+    private static List<Path> documents() throws IOException {
+        return RepositoryFiles.find("", ".*\\.md");
+    }
+
+    private static List<MatchResult> matches(Pattern pattern, Path document) throws IOException {
+        return pattern.matcher(Files.readString(document)).results().toList();
+    }
+}
