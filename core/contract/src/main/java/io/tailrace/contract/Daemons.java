@@ -3,7 +3,7 @@ package io.tailrace.contract;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 
-/** Creates named daemon threads and timers. */
+/** Creates named daemon threads and timers. Work that repeats until it is stopped uses {@link BackgroundLoop}. */
 public final class Daemons {
 
     private Daemons() {}

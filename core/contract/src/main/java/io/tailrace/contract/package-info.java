@@ -1,5 +1,7 @@
 /**
- * The types that all parts of Tailrace share: names, topics, record headers and configuration.
+ * The types that all parts of Tailrace share: names, topics, record headers and configuration. This package
+ * also holds the means to run until stopped: {@link io.tailrace.contract.BackgroundLoop}, {@link
+ * io.tailrace.contract.StopSignal} and {@link io.tailrace.contract.Deadline}.
  *
  * <p>This module does not depend on Kafka, JDBC or a logging library.
  */
