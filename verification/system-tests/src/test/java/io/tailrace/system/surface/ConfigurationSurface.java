@@ -18,7 +18,7 @@ final class ConfigurationSurface {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `([^`]+)` \\| ([^|]+) \\| ([^|]+) \\|");
     private static final String TAKES = ": takes ";
 
-    private static final Surroundings STUB_ENVIRONMENT = new Surroundings() {
+    static final Surroundings STUB_ENVIRONMENT = new Surroundings() {
         @Override
         public Optional<String> variable(String name) {
             return Optional.empty();
