@@ -59,7 +59,10 @@ public final class DevVerb extends Verb {
             description = "Run no executor, so that your application's executor gets the commands.")
     private boolean noExecutor;
 
-    @Option(names = "--data", paramLabel = "<directory>", description = "Data directory (default: .tailrace/dev).")
+    @Option(
+            names = "--data",
+            paramLabel = "<directory>",
+            description = "Where the servers' data and the configuration are kept (default: .tailrace/dev).")
     private Path directory = ConfigOption.DEV_DIRECTORY;
 
     @Override

@@ -45,7 +45,7 @@ public final class ResultPrinter {
             names = {"-o", "--output"},
             paramLabel = "<form>",
             defaultValue = "table",
-            description = "table (default) or json.")
+            description = "The form of the result: table (default), or json for scripts.")
     @SuppressWarnings("NullAway.Init") // by picocli
     private OutputFormat form;
 

@@ -115,7 +115,10 @@ public final class CommandsVerbs extends Verb.Group {
 
         private static final String DEFAULT_LIMIT = "100";
 
-        @Option(names = "--status", paramLabel = "<status>", description = "pending, completed, dead or cancelled.")
+        @Option(
+                names = "--status",
+                paramLabel = "<status>",
+                description = "Only commands with this status: pending, completed, dead or cancelled.")
         private @Nullable Status status;
 
         @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a pattern such as billing.*")

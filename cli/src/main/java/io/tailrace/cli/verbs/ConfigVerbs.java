@@ -44,7 +44,10 @@ public final class ConfigVerbs extends Verb.Group {
         @Mixin
         private final ConfigOption config = new ConfigOption();
 
-        @Parameters(paramLabel = "<part>", arity = "0..*", description = "engine, router, executor or all (default).")
+        @Parameters(
+                paramLabel = "<part>",
+                arity = "0..*",
+                description = "The parts to check for: engine, router, executor or all (default).")
         private List<String> parts = List.of();
 
         @Option(

@@ -255,21 +255,22 @@ public final class DbVerbs extends Verb.Group {
                 names = "--only",
                 paramLabel = "<part>",
                 description =
-                        "inbox: only the objects that a handler's own database needs, without publication and slot.")
+                        "With inbox, only the objects that a consumer's own database needs, without publication and slot.")
         private @Nullable SchemaPart only;
 
         @Option(
                 names = "--grant-to",
                 paramLabel = "<role>",
-                description = "Application roles, comma-separated. They are granted only INSERT and EXECUTE.")
+                description =
+                        "Application roles, comma-separated. They may insert rows, call functions and use the inbox, but not read the tables.")
         private String roles = "";
 
         @Option(
                 names = "--grant-insert-to",
                 paramLabel = "<role>",
                 description = {
-                    "Roles that only insert rows, comma-separated. Like --grant-to, but without inbox access,",
-                    "which lets a role mark events of any subscription as handled."
+                    "Roles that only insert rows, comma-separated. Like --grant-to, but without the inbox,",
+                    "in which a role could mark events as handled under any name that is not reserved."
                 })
         private String writers = "";
 

@@ -22,7 +22,8 @@ final class DeadLetterFilterOptions {
     @Option(
             names = {"--channel", "--of"},
             paramLabel = "<channel>",
-            description = "events, commands or subscription names, comma-separated (default: all).")
+            description =
+                    "Only these channels: events, commands or subscription names, comma-separated (default: all).")
     private @Nullable String channels;
 
     @Option(
@@ -49,7 +50,8 @@ final class DeadLetterFilterOptions {
     @Option(
             names = "--text",
             paramLabel = "<text>",
-            description = "Only with this text in the id, name, key, reason or first line of the error, in any case.")
+            description =
+                    "Only dead letters with this text in the id, name, key, reason or first line of the error, in any case.")
     private @Nullable String text;
 
     @Option(names = "--limit", paramLabel = "<n>", description = "Only the first <n> dead letters of each channel.")

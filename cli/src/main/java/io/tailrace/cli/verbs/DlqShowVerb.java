@@ -49,7 +49,9 @@ final class DlqShowVerb extends Verb.WithOutput {
     @Mixin
     private final ConfigOption config = new ConfigOption();
 
-    @Parameters(paramLabel = "<row id>", description = "The row id, or a letter id.")
+    @Parameters(
+            paramLabel = "<row id>",
+            description = "The row id. Where several rows share an id, the letter id that `dlq list` prints.")
     @SuppressWarnings("NullAway.Init") // by picocli
     private String rowId;
 

@@ -49,7 +49,7 @@ public final class DlqVerbs extends Verb.Group {
                 "  tailrace dlq replay --all",
                 "",
                 "Outcomes:",
-                "  replayed          Sent again. Check the destination, `tailrace commands show` or `tailrace dlq list`.",
+                "  replayed          Sent again. Check the destination, `tailrace commands show <id>` or `tailrace dlq list`.",
                 "  cleared           The command is deleted, completed or cancelled. Only its dead letter was removed.",
                 "  already-requeued  The command is already pending.",
                 "  newer-delivered   --strict kept the dead letter.",

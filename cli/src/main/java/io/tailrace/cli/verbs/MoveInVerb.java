@@ -41,7 +41,8 @@ final class MoveInVerb extends Verb {
     @Option(
             names = "--worker",
             paramLabel = "<file>",
-            description = "The Connect worker's properties, KafkaConnect resource or Compose file.")
+            description =
+                    "The Connect worker's properties, KafkaConnect resource or Compose file, for the converters and producer options that the connector does not set.")
     private @Nullable Path workerFile;
 
     @Option(names = "--name", paramLabel = "<connector>", description = "Choose one of several connectors in the file.")
@@ -57,16 +58,19 @@ final class MoveInVerb extends Verb {
     @Option(
             names = "--unrelated-slots",
             paramLabel = "<slots>",
-            description = "Slots that do not read the connector's publication, comma-separated.")
+            description =
+                    "Confirm that these other slots do not read the connector's publication, which is turned off; comma-separated.")
     private String unrelatedSlots = "";
 
     @Option(
             names = "--wait-seconds",
             paramLabel = "<n>",
-            description = "Limit of each wait for the connector. Default: ${DEFAULT-VALUE}.")
+            description = "How many seconds to wait for the connector at each step (default: ${DEFAULT-VALUE}).")
     private int waitSeconds = 300;
 
-    @Option(names = "--dry-run", description = "Check, and change nothing.")
+    @Option(
+            names = "--dry-run",
+            description = "Check the connector and the table, and print the plan without changing anything.")
     private boolean dryRun;
 
     @Override

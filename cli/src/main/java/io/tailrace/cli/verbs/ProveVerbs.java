@@ -96,7 +96,7 @@ public final class ProveVerbs extends Verb.Group {
                 paramLabel = "<whose>",
                 defaultValue = "tailrace",
                 description = {
-                    "tailrace (default).",
+                    "tailrace (default): the engine resumes from its position in Kafka.",
                     "stock: a control run with Debezium's own stream, offsets and resume logic.",
                     "  It delivers at least once, and its duplicates show that this test can fail."
                 })
@@ -151,7 +151,7 @@ public final class ProveVerbs extends Verb.Group {
                 defaultValue = "exactly-once",
                 converter = GuaranteeConverter.class,
                 description = {
-                    "exactly-once (default).",
+                    "exactly-once (default): routers write in Kafka transactions.",
                     "at-least-once: a control run with `router.guarantee: at-least-once`.",
                     "  Killed routers resend uncommitted records, which the test must detect."
                 })

@@ -31,7 +31,10 @@ public final class RunVerb extends Verb {
     @Mixin
     private final MultiSourceOption config = new MultiSourceOption();
 
-    @Parameters(paramLabel = "<part>", arity = "0..*", description = "engine, router, executor or all (default).")
+    @Parameters(
+            paramLabel = "<part>",
+            arity = "0..*",
+            description = "The parts to run in this process: engine, router, executor or all (default).")
     private List<String> parts = List.of();
 
     @Override

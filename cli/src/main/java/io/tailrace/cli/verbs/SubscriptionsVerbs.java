@@ -110,7 +110,8 @@ public final class SubscriptionsVerbs extends Verb.Group {
         @Option(
                 names = "--round",
                 paramLabel = "<n>",
-                description = "Increase to include events that were already rerun (default: 1).")
+                description =
+                        "The number of this rerun. Increase it to include events that were already rerun (default: 1).")
         private int round = 1;
 
         @Mixin

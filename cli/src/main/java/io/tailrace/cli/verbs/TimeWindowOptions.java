@@ -17,14 +17,14 @@ final class TimeWindowOptions {
             paramLabel = "<time>",
             converter = TimeConverter.class,
             description =
-                    "At or after an instant (2030-01-01T09:00:00+01:00), a date (2030-01-01, at 00:00 UTC) or an age (90s, 30m, 2h, 7d).")
+                    "Only at or after an instant (2030-01-01T09:00:00+01:00), a date (2030-01-01, at 00:00 UTC) or an age (90s, 30m, 2h, 7d).")
     private @Nullable Instant since;
 
     @Option(
             names = "--until",
             paramLabel = "<time>",
             converter = TimeConverter.class,
-            description = "Before this time, in the forms of --since.")
+            description = "Only before this time, in the forms of --since.")
     private @Nullable Instant until;
 
     boolean isGiven() {

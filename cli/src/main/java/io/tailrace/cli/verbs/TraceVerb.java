@@ -22,14 +22,14 @@ import picocli.CommandLine.Parameters;
 /** The {@code trace} verb, which prints the delivery history of one event or command. */
 @Command(
         name = "trace",
-        description = "Show the way of one event or command.",
+        description = "Show where one event or command has been, and where it is now.",
         footer = "  tailrace trace 0190b7a0-0000-7000-8000-000000000001")
 public final class TraceVerb extends Verb.WithOutput {
 
     @Mixin
     private final ConfigOption config = new ConfigOption();
 
-    @Parameters(paramLabel = "<row id>", description = "The row id.")
+    @Parameters(paramLabel = "<row id>", description = "The id of the event or command.")
     @SuppressWarnings("NullAway.Init") // by picocli
     private String id;
 

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "verify",
         description = {
-            "Hold the tables against the topics, and name the rows that are missing or doubled.",
+            "Compare the tables with the topics, and name the rows that are missing or doubled.",
             "Safe while the parts run. Exits with 1 if a row is wrong, else with 3 if it could not look everywhere."
         },
         footer = {
@@ -72,14 +72,14 @@ public final class VerifyVerb extends Verb.WithOutput {
             names = "--until",
             paramLabel = "<time>",
             converter = TimeWindowOptions.TimeConverter.class,
-            description = "Before this time. The topics are still read to their ends.")
+            description = "Only rows before this time. The topics are still read to their ends.")
     private Instant until = Instant.MAX;
 
     @Option(
             names = "--wait",
             paramLabel = "<seconds>",
             defaultValue = "30",
-            description = "How long to wait for an engine that is behind (default: 30).")
+            description = "How many seconds to wait for an engine that is behind (default: 30).")
     private int waitSeconds;
 
     @Option(
