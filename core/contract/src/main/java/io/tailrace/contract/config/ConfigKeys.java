@@ -21,13 +21,19 @@ final class ConfigKeys {
 
     private static final List<ConfigKey<?>> DECLARED = new ArrayList<>();
 
-    private static final String ATTEMPTS_DESCRIPTION = "Attempt limit.";
-    private static final String ROUTER_ATTEMPTS_DESCRIPTION = "1 disables the single retry of unroutable events.";
+    private static final String ATTEMPTS_DESCRIPTION =
+            "The row becomes a dead letter when this many attempts have failed. More attempts outlast a longer"
+                    + " fault, but the row blocks its key meanwhile.";
+    private static final String ROUTER_ATTEMPTS_DESCRIPTION =
+            "The router tries an event without a route twice, or with 1 only once. Values above 2 change"
+                    + " nothing, because an event waits for an unavailable destination without limit.";
 
     static final ConfigKey<String> NAMESPACE = required(
             "namespace",
             ValueType.TEXT,
-            "Prefix of topics, slots and groups: 1 to %d characters of a-z, 0-9, `_`, `-`. Cannot be changed."
+            ("Starts the names of topics and groups, and is part of those of slots, so that installations can"
+                            + " share servers. Use 1 to %d characters of a-z, 0-9, `_` and `-`, beginning with a letter. It"
+                            + " cannot be changed later.")
                     .formatted(Namespace.MAX_LENGTH));
 
     static final ConfigKey<String> SOURCE_NAME = add(new ConfigKey<>(
@@ -35,34 +41,77 @@ final class ConfigKeys {
             ValueType.TEXT,
             null,
             "the database",
-            "Used in slot, publication, groups and `ce_source`: 1 to %d letters, digits, `_`, `-`, `.`. Cannot be changed."
+            ("Names this database in its slot, publication and groups, and in the header `ce_source`. Use 1 to"
+                            + " %d letters, digits, `_`, `-` and `.`. It cannot be changed later, so set it to the old name if"
+                            + " you rename the database.")
                     .formatted(SourceConfig.MAX_NAME_LENGTH)));
-    static final ConfigKey<String> SOURCE_HOST =
-            key("source.host", AddressParser.DATABASE_HOST, "localhost", "PostgreSQL host.");
+    static final ConfigKey<String> SOURCE_HOST = key(
+            "source.host",
+            AddressParser.DATABASE_HOST,
+            "localhost",
+            "The name or address of the PostgreSQL server. The engine needs a direct connection, while the"
+                    + " other parts may go through a pooler.");
     static final ConfigKey<Integer> SOURCE_PORT =
-            key("source.port", ValueType.NUMBER.between(1, 65_535), 5432, "PostgreSQL port.");
-    static final ConfigKey<String> SOURCE_DATABASE =
-            required("source.database", AddressParser.DATABASE, "Database name.");
-    static final ConfigKey<String> SOURCE_USER = required("source.user", ValueType.TEXT, "Login role.");
-    static final ConfigKey<String> SOURCE_PASSWORD = key("source.password", ValueType.TEXT, "", "Its password.");
+            key("source.port", ValueType.NUMBER.between(1, 65_535), 5432, "The port of that server.");
+    static final ConfigKey<String> SOURCE_DATABASE = required(
+            "source.database",
+            AddressParser.DATABASE,
+            "The database that holds Tailrace's tables. It must be the one with your application's data, so"
+                    + " that one transaction can write both.");
+    static final ConfigKey<String> SOURCE_USER = required(
+            "source.user", ValueType.TEXT, "The role with which this process logs in. Handlers run as this role too.");
+    static final ConfigKey<String> SOURCE_PASSWORD = key(
+            "source.password",
+            ValueType.TEXT,
+            "",
+            "The role's password. Write `${file:/path}` to keep it out of this file. Each login reads that"
+                    + " path again, so a rotation needs no restart.");
     static final ConfigKey<String> SOURCE_SSL_MODE = key(
             "source.sslmode",
             ValueType.oneOf(List.of("disable", "allow", "prefer", "require", "verify-ca", "verify-full")),
             "prefer",
-            "As in libpq.");
+            "Whether connections use TLS and verify the server, as in libpq. The default verifies nothing, so"
+                    + " use `verify-full` on a network that you do not trust.");
     static final List<ConfigKey<String>> SOURCE_TLS = List.of(
-            key("source.sslrootcert", ValueType.TEXT, "", "Trusted authorities: a PEM file or `system`."),
-            key("source.sslcert", ValueType.TEXT, "", "Client certificate file (PEM)."),
-            key("source.sslkey", ValueType.TEXT, "", "Client key file."),
-            key("source.sslpassword", ValueType.TEXT, "", "Password of an encrypted `sslkey`."));
-    static final ConfigKey<String> SOURCE_PROPERTIES =
-            key("source.properties.*", ValueType.TEXT, "", "JDBC driver properties. Never printed.");
-    static final ConfigKey<String> SOURCE_SCHEMA =
-            key("source.tables.schema", ValueType.TEXT, TableNames.DEFAULT.schema(), "Schema name.");
-    static final ConfigKey<String> SOURCE_OUTBOX =
-            key("source.tables.outbox", ValueType.TEXT, TableNames.DEFAULT.outbox(), "Event table.");
+            key(
+                    "source.sslrootcert",
+                    ValueType.TEXT,
+                    "",
+                    "The authorities that may sign the server's certificate: a PEM file, or `system` for those of the"
+                            + " JVM."),
+            key(
+                    "source.sslcert",
+                    ValueType.TEXT,
+                    "",
+                    "The PEM file with the client's certificate, if the server asks for one."),
+            key("source.sslkey", ValueType.TEXT, "", "The file with the private key of that certificate."),
+            key(
+                    "source.sslpassword",
+                    ValueType.TEXT,
+                    "",
+                    "The password that opens `sslkey`, if that file is encrypted."));
+    static final ConfigKey<String> SOURCE_PROPERTIES = key(
+            "source.properties.*",
+            ValueType.TEXT,
+            "",
+            "Further properties for the JDBC driver, for example for Kerberos. Those that would change"
+                    + " transactions, sockets or results are refused. The values are never printed.");
+    static final ConfigKey<String> SOURCE_SCHEMA = key(
+            "source.tables.schema",
+            ValueType.TEXT,
+            TableNames.DEFAULT.schema(),
+            "The schema that holds Tailrace's tables and functions. Choose it, and the two names below,"
+                    + " before the first migration.");
+    static final ConfigKey<String> SOURCE_OUTBOX = key(
+            "source.tables.outbox",
+            ValueType.TEXT,
+            TableNames.DEFAULT.outbox(),
+            "The name of the table into which applications insert events.");
     static final ConfigKey<String> SOURCE_INTERNAL_COMMAND = key(
-            "source.tables.internal-command", ValueType.TEXT, TableNames.DEFAULT.internalCommand(), "Command table.");
+            "source.tables.internal-command",
+            ValueType.TEXT,
+            TableNames.DEFAULT.internalCommand(),
+            "The name of the table into which applications insert commands.");
 
     static {
         // Each element of sources has the keys of source.
@@ -73,92 +122,154 @@ final class ConfigKeys {
         }
     }
 
-    static final ConfigKey<String> BOOTSTRAP_SERVERS =
-            required("kafka.bootstrap-servers", ValueType.COMMA_SEPARATED, "Brokers, as `host:port`.");
+    static final ConfigKey<String> BOOTSTRAP_SERVERS = required(
+            "kafka.bootstrap-servers",
+            ValueType.COMMA_SEPARATED,
+            "The brokers to contact first, as `host:port` and separated by commas. List several, so that a"
+                    + " process can start while one is down.");
     static final ConfigKey<Boolean> MARKER_BUG_WARNING = key(
             "kafka.marker-bug-warning",
             ValueType.BOOLEAN,
             true,
-            "Warns that brokers since 4.3 can lose rows (KAFKA-20734). Turn it off for patched brokers.");
-    static final ConfigKey<String> KAFKA_PROPERTIES =
-            key("kafka.properties.*", ValueType.TEXT, "", "Kafka client properties. Never printed.");
+            "Whether to warn that brokers since Kafka 4.3 have a bug that can lose rows (KAFKA-20734). Turn"
+                    + " it off if your brokers are patched.");
+    static final ConfigKey<String> KAFKA_PROPERTIES = key(
+            "kafka.properties.*",
+            ValueType.TEXT,
+            "",
+            "Further properties for Kafka's clients and for Kafka Streams, such as those for TLS and SASL."
+                    + " Those that would break a guarantee are refused. The values are never printed.");
 
     static final ConfigKey<Integer> PARTITIONS = key(
             "topics.partitions",
             ValueType.NUMBER.between(1, 1000),
             12,
-            "Partitions of internal topics. Cannot be changed.");
-    static final ConfigKey<Integer> REPLICATION =
-            key("topics.replication", ValueType.NUMBER.between(1, 32), 3, "Replication factor of new topics.");
-    static final ConfigKey<Integer> MIN_INSYNC_REPLICAS =
-            key("topics.min-insync-replicas", ValueType.NUMBER.between(1, 32), 2, "At most `topics.replication`.");
-    static final ConfigKey<Boolean> AUTO_CREATE =
-            key("topics.auto-create", ValueType.BOOLEAN, true, "Creates missing topics, including destinations.");
+            "The number of partitions of the topics that carry rows. Routers and executors share their work"
+                    + " by partition, so it limits how many of them can be busy. It cannot be changed later, because"
+                    + " keys would move and lose their order.");
+    static final ConfigKey<Integer> REPLICATION = key(
+            "topics.replication",
+            ValueType.NUMBER.between(1, 32),
+            3,
+            "How many brokers hold a copy of each new topic. Lower it only for a cluster with fewer brokers,"
+                    + " such as a single one in development.");
+    static final ConfigKey<Integer> MIN_INSYNC_REPLICAS = key(
+            "topics.min-insync-replicas",
+            ValueType.NUMBER.between(1, 32),
+            2,
+            "How many copies must be in sync for a write to succeed, at most `topics.replication`. If both"
+                    + " are equal, one stopped broker makes writes wait. With 1, the loss of one broker can lose rows.");
+    static final ConfigKey<Boolean> AUTO_CREATE = key(
+            "topics.auto-create",
+            ValueType.BOOLEAN,
+            true,
+            "Whether Tailrace creates missing topics, including destinations. Turn it off if another tool"
+                    + " manages your topics. A start then prints the commands that create the missing internal ones.");
     static final ConfigKey<Long> MAX_MESSAGE_BYTES = key(
             "topics.max-message-bytes",
             ValueType.SIZE.between(64L << 10, 64L << 20),
             1L << 20,
-            "Largest record. Retry, redelivery and dead letter topics take 64KiB more.");
+            "The size of the largest record, with its key and headers. A larger event becomes a dead letter."
+                    + " Topics whose records gain headers, such as retry, redelivery and dead letter topics, take 64KiB"
+                    + " more.");
     static final ConfigKey<Duration> RAW_RETENTION = key(
             "topics.raw-retention",
             ValueType.DURATION.between(Duration.ofDays(14), Duration.ofDays(3650)),
             Duration.ofDays(30),
-            "Retention of raw topics; at least that of the rows.");
+            "How long the raw topics keep their records, as do the commands topic, the audit feed and the"
+                    + " destinations that Tailrace creates. It limits how far a recovery or rerun can look back, so keep"
+                    + " it at least as long as `retention.done`. A longer time costs disk on the brokers.");
 
     static final ConfigKey<OutboxMode> OUTBOX_MODE = key(
             "outbox.mode",
             ValueType.oneOf(OutboxMode.class),
             OutboxConfig.DEFAULT.mode(),
-            "How handlers write events.");
+            "How handlers, and the client of an application that embeds Tailrace, write events. `table`"
+                    + " inserts a row. `message` writes only to the WAL, which leaves nothing to vacuum, but also"
+                    + " nothing to query, or to recover after losing the slot. The engine carries both forms in either"
+                    + " mode.");
 
     static final ConfigKey<Duration> POLL_INTERVAL = key(
             "engine.poll-interval",
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(5)),
             Duration.ofMillis(5),
-            "Longest wait for a full batch.");
-    static final ConfigKey<Integer> MAX_BATCH_SIZE =
-            key("engine.max-batch-size", ValueType.NUMBER.between(1, 100_000), 2048, "Rows per batch.");
+            "How long the engine waits for more rows before it sends a batch that is not full. A longer wait"
+                    + " means fewer Kafka transactions under light load, and adds to the latency.");
+    static final ConfigKey<Integer> MAX_BATCH_SIZE = key(
+            "engine.max-batch-size",
+            ValueType.NUMBER.between(1, 100_000),
+            2048,
+            "The most rows in one batch, which the engine commits in one Kafka transaction. Larger batches"
+                    + " need fewer commits for a backlog, but more memory.");
     static final ConfigKey<Integer> MAX_QUEUE_SIZE = key(
             "engine.max-queue-size",
             ValueType.NUMBER.between(2, 1_000_000),
             8192,
-            "Rows read ahead; must exceed the batch size.");
-    static final ConfigKey<Long> MAX_QUEUE_BYTES =
-            key("engine.max-queue-bytes", ValueType.SIZE.between(1L << 20, 1L << 34), 64L << 20, "Bytes read ahead.");
+            "The most rows that the engine reads ahead while it writes a batch. It must exceed"
+                    + " `engine.max-batch-size`.");
+    static final ConfigKey<Long> MAX_QUEUE_BYTES = key(
+            "engine.max-queue-bytes",
+            ValueType.SIZE.between(1L << 20, 1L << 34),
+            64L << 20,
+            "The most bytes that the engine reads ahead. It bounds the heap that large payloads take.");
     static final ConfigKey<Duration> HEARTBEAT_INTERVAL = key(
             "engine.heartbeat-interval",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofMinutes(5)),
             Duration.ofSeconds(5),
-            "Heartbeats advance an idle slot.");
+            "How often the engine writes a heartbeat to the WAL. Heartbeats advance the slot while the tables"
+                    + " are idle, so that PostgreSQL can drop old WAL. They also show that capture works, so a longer"
+                    + " interval delays the report of a stalled engine.");
     static final ConfigKey<Duration> ENGINE_STOP_TIMEOUT = key(
             "engine.stop-timeout",
             ValueType.DURATION.between(Duration.ofSeconds(1), Duration.ofSeconds(9)),
             Duration.ofSeconds(5),
-            "Time for Debezium to stop.");
+            "How long the engine waits for Debezium, which reads the WAL, to stop. After that, the whole"
+                    + " process exits with status 70 in order to free the slot.");
 
     static final ConfigKey<Default> ROUTES_DEFAULT = key(
             "router.routes.default",
             ValueType.oneOf(Default.class),
             Default.CONTEXT,
-            "Route of events that match no rule.");
-    static final ConfigKey<Boolean> ROUTES_AUDIT =
-            key("router.routes.audit", ValueType.BOOLEAN, true, "Copies events to the audit feed.");
+            "Where events go that match no rule. `context` sends them to `<namespace>.events.<first"
+                    + " segment>`. `none` makes them dead letters, so that no topic is used unless a rule says so.");
+    static final ConfigKey<Boolean> ROUTES_AUDIT = key(
+            "router.routes.audit",
+            ValueType.BOOLEAN,
+            true,
+            "Whether each delivered event is also copied to the audit feed, without its secrets. The copy is"
+                    + " a second write for each event, and tells `verify` and the console where the event went.");
     static final ConfigKey<OnDeadLetter> ROUTES_ON_DEAD_LETTER = key(
             "router.routes.on-dead-letter",
             ValueType.oneOf(OnDeadLetter.class),
             OnDeadLetter.CONTINUE,
-            "Whether dead letters stop their key.");
-    static final ConfigKey<String> RULE_PATTERN =
-            required("router.routes.rules[].pattern", ValueType.TEXT, "Events of this rule.");
-    static final ConfigKey<String> RULE_TOPIC = add(
-            new ConfigKey<>("router.routes.rules[].topic", ValueType.TEXT, null, "the default route", "Destination."));
-    static final ConfigKey<String> RULE_LEGACY_TOPIC =
-            key("router.routes.rules[].legacy-topic", ValueType.TEXT, "", "Second destination.");
+            "What happens to the later rows of a key when one becomes a dead letter. With `continue` they go"
+                    + " on. With `halt-key` they wait for an operator, which suits work such as a ledger, where no row"
+                    + " may overtake a failed one.");
+    static final ConfigKey<String> RULE_PATTERN = required(
+            "router.routes.rules[].pattern",
+            ValueType.TEXT,
+            "The events to which the rule applies: a name, a name with its version, a prefix such as"
+                    + " `sales.*`, or `*`. The most specific pattern wins, whatever the order of the rules.");
+    static final ConfigKey<String> RULE_TOPIC = add(new ConfigKey<>(
+            "router.routes.rules[].topic",
+            ValueType.TEXT,
+            null,
+            "the default route",
+            "The topic to which these events go. It may contain `{context}` for the first segment of the"
+                    + " name, `{name}` and `{version}`."));
+    static final ConfigKey<String> RULE_LEGACY_TOPIC = key(
+            "router.routes.rules[].legacy-topic",
+            ValueType.TEXT,
+            "",
+            "A second topic that gets the same events in the same transaction, for use while consumers move"
+                    + " to a new one. If either topic is down, the events wait.");
     static final ConfigKey<PartitionKey> RULE_PARTITION_KEY = key(
             "router.routes.rules[].partition-key",
             ValueType.PARTITION_KEY,
             PartitionKey.ORDERING_KEY,
-            "Record key at the destination.");
+            "What becomes the record's key at the destination, and so chooses its partition. With anything"
+                    + " but the ordering key, consumers see events in order only among equal values. An event that lacks"
+                    + " the value keeps its usual key.");
     static final RetryKeys RULE_RETRY = retry(
             "router.routes.rules[].retry", RetryPolicy.EVENTS, ROUTER_ATTEMPTS_DESCRIPTION, "as in `router.retry`");
     static final ConfigKey<OnDeadLetter> RULE_ON_DEAD_LETTER = add(ROUTES_ON_DEAD_LETTER
@@ -169,32 +280,53 @@ final class ConfigKeys {
             ValueType.BOOLEAN,
             null,
             "as in `router.routes.audit`",
-            "Copies events to the audit feed."));
+            "Whether the events of this rule are also copied to the audit feed."));
     static final RetryKeys ROUTER_RETRY = retry("router.retry", RetryPolicy.EVENTS, ROUTER_ATTEMPTS_DESCRIPTION, null);
     static final ConfigKey<Guarantee> GUARANTEE = key(
             "router.guarantee",
             ValueType.oneOf(Guarantee.class),
             Guarantee.EXACTLY_ONCE,
-            "Guarantee for `read_committed` consumers.");
+            "With `exactly-once`, the router writes in Kafka transactions, and consumers with"
+                    + " `read_committed` see each event once. `at-least-once` saves a few milliseconds of latency, but a"
+                    + " crash can repeat events. Give executors the same value.");
     static final ConfigKey<Duration> COMMIT_INTERVAL = key(
             "router.commit-interval",
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(30)),
             Duration.ofMillis(20),
-            "Time between commits; longer behind a backlog.");
-    static final ConfigKey<Integer> THREADS =
-            key("router.threads", ValueType.NUMBER.between(1, 64), 1, "Stream threads.");
-    static final ConfigKey<String> STATE_DIRECTORY =
-            key("router.state-directory", ValueType.TEXT, ".tailrace/state", "Directory of the state stores.");
-    static final ConfigKey<String> INSTANCE_ID =
-            key("router.instance-id", ValueType.TEXT, "${HOSTNAME:-tailrace-1}", "Static group member id.");
+            "How often the router commits. Consumers see events only after a commit, so a shorter time lowers"
+                    + " the latency, at the cost of more transactions. Behind a backlog, the router extends it to as"
+                    + " much as 200 ms.");
+    static final ConfigKey<Integer> THREADS = key(
+            "router.threads",
+            ValueType.NUMBER.between(1, 64),
+            1,
+            "How many threads of this router process partitions. Raise it if the router falls behind and has"
+                    + " cores to spare. All routers together can use at most `topics.partitions` threads.");
+    static final ConfigKey<String> STATE_DIRECTORY = key(
+            "router.state-directory",
+            ValueType.TEXT,
+            ".tailrace/state",
+            "Where the router keeps its local copy of scheduled and waiting rows. Each router needs its own."
+                    + " Put it on a disk that survives a restart, or the router must first rebuild it from Kafka.");
+    static final ConfigKey<String> INSTANCE_ID = key(
+            "router.instance-id",
+            ValueType.TEXT,
+            "${HOSTNAME:-tailrace-1}",
+            "Identifies this router in its consumer group. Give each router its own, and keep it across"
+                    + " restarts, so that a router that has crashed need not wait for its old session to expire.");
     static final ConfigKey<Boolean> STREAMS_ERROR_HEADERS = key(
             "router.streams-error-headers",
             ValueType.BOOLEAN,
             false,
-            "Adds `__streams.errors.*` headers to dead letters.");
+            "Whether dead letters repeat their error in the headers `__streams.errors.*`. Turn it on for"
+                    + " tools that read the dead letters of Kafka Streams.");
 
-    static final ConfigKey<Integer> WORKERS =
-            key("executor.workers", ValueType.NUMBER.between(1, 1000), 8, "Concurrent command handlers.");
+    static final ConfigKey<Integer> WORKERS = key(
+            "executor.workers",
+            ValueType.NUMBER.between(1, 1000),
+            8,
+            "How many command handlers run at the same time for each source. Each worker needs a database"
+                    + " connection. More workers do not speed up a single key, because its commands run one at a time.");
     static final RetryKeys EXECUTOR_RETRY = retry("executor.retry", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, null);
     static final RetryKeys RETRY_BY_NAME =
             retry("executor.retry-by-name.*", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, "as in `executor.retry`");
@@ -207,61 +339,91 @@ final class ConfigKeys {
             "executor.handler-timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofSeconds(270)),
             Duration.ofSeconds(60),
-            "Time limit of a handler.");
+            "How long a handler of a command or an event may run. It is then interrupted and rolled back,"
+                    + " which uses an attempt. A handler keeps a transaction open, so use an external handler for long"
+                    + " work.");
     static final ConfigKey<MissingHandler> ON_MISSING_HANDLER = key(
             "executor.on-missing-handler",
             ValueType.oneOf(MissingHandler.class),
             MissingHandler.DEAD,
-            "Treatment of commands whose name has had no handler for `missing-handler-timeout`.");
+            "What happens to commands whose name has no handler. With `dead` they become dead letters after"
+                    + " `missing-handler-timeout`. With `wait` they wait without limit, and block their keys.");
     static final ConfigKey<Duration> MISSING_HANDLER_TIMEOUT = add(ConfigKey.of(
                     "executor.missing-handler-timeout",
                     ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
                     ExecutorConfig.MISSING_HANDLER_TIMEOUT,
-                    "How long the rows of a name wait for a handler before they become dead letters.")
+                    "How long the rows of a name wait for a handler before they become dead letters. The wait covers"
+                            + " restarts and late deployments. Its end keeps a misspelt name from blocking keys for ever.")
             .inheriting("7d, or 0s if `on-missing-handler` is set"));
     static final ConfigKey<String> SWITCHED_OFF = key(
             "executor.switched-off.*",
             ValueType.TEXT,
             "",
-            "Disables a command name or pattern here; the value is the reason.");
+            "Keeps this process from running the commands of a name or pattern. They wait for an executor"
+                    + " that runs them, without using attempts. The value is the reason that operators see.");
     static final ConfigKey<Duration> EXECUTOR_STOP_TIMEOUT = key(
             "executor.stop-timeout",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofMinutes(5)),
             Duration.ofSeconds(3),
-            "Time for handlers to finish at shutdown.");
+            "How long a shutdown waits for running handlers. The rest are interrupted, and run again later."
+                    + " If you raise it, also give the process more time before your supervisor kills it.");
     static final ConfigKey<Duration> EXTERNAL_LEASE = key(
             "executor.external-lease",
             ValueType.DURATION.between(Duration.ofSeconds(1), Duration.ofHours(1)),
             ExecutorConfig.EXTERNAL_LEASE,
-            "Lease of an external handler.");
-    static final ConfigKey<String> WEBHOOK_URL =
-            required("executor.webhooks.*.url", ValueType.TEXT, "Receiver. Never printed.");
+            "How long the claim of an external handler or webhook lasts unless it is renewed, which happens"
+                    + " after each third of this time. If an executor dies, the command's key waits until the lease"
+                    + " expires. A shorter lease is lost more easily, and the effect is then repeated.");
+    static final ConfigKey<String> WEBHOOK_URL = required(
+            "executor.webhooks.*.url",
+            ValueType.TEXT,
+            "The http or https URL to which the payloads of this command name are posted. It is never"
+                    + " printed, because it may contain a token.");
     static final ConfigKey<Duration> WEBHOOK_TIMEOUT = key(
             "executor.webhooks.*.timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
             Duration.ofSeconds(10),
-            "Response timeout.");
+            "How long to wait for the status of the response. A request that takes longer uses an attempt,"
+                    + " although the receiver may have acted on it.");
     static final ConfigKey<Duration> WEBHOOK_CONNECT_TIMEOUT = key(
             "executor.webhooks.*.connect-timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofMinutes(1)),
             Duration.ofSeconds(5),
-            "Connection timeout.");
+            "How long to wait for a connection. Without one, the receiver counts as unavailable, and the"
+                    + " command waits without using an attempt.");
     static final ConfigKey<Duration> WEBHOOK_RETRY_AFTER = key(
             "executor.webhooks.*.retry-after",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
             Duration.ofSeconds(10),
-            "Delay while the receiver is unavailable.");
-    static final ConfigKey<Boolean> WEBHOOK_ALLOW_PRIVATE =
-            key("executor.webhooks.*.allow-private", ValueType.BOOLEAN, false, "Allows private addresses.");
-    static final ConfigKey<String> WEBHOOK_HEADERS =
-            key("executor.webhooks.*.headers.*", ValueType.TEXT, "", "Request headers. Never printed.");
+            "How long a command waits when the receiver is unavailable and sends no `Retry-After` header.");
+    static final ConfigKey<Boolean> WEBHOOK_ALLOW_PRIVATE = key(
+            "executor.webhooks.*.allow-private",
+            ValueType.BOOLEAN,
+            false,
+            "Whether the receiver may have a private, loopback or other address that is not public. Turn it"
+                    + " on for a service in your own network, or its commands are rejected.");
+    static final ConfigKey<String> WEBHOOK_HEADERS = key(
+            "executor.webhooks.*.headers.*",
+            ValueType.TEXT,
+            "",
+            "Headers to send with each request, such as `Authorization`. The values are never printed.");
 
-    static final ConfigKey<String> SUBSCRIPTION_EVENTS =
-            required("subscriptions.*.events", ValueType.NAMES, "Event patterns.");
-    static final ConfigKey<From> SUBSCRIPTION_FROM =
-            key("subscriptions.*.from", ValueType.oneOf(From.class), From.EARLIEST, "Where a new subscription starts.");
-    static final ConfigKey<Integer> SUBSCRIPTION_WORKERS =
-            key("subscriptions.*.workers", ValueType.NUMBER.between(1, 1000), 4, "Concurrent handlers.");
+    static final ConfigKey<String> SUBSCRIPTION_EVENTS = required(
+            "subscriptions.*.events",
+            ValueType.NAMES,
+            "The events that the subscription handles, as names or as patterns such as `sales.*`.");
+    static final ConfigKey<From> SUBSCRIPTION_FROM = key(
+            "subscriptions.*.from",
+            ValueType.oneOf(From.class),
+            From.EARLIEST,
+            "Where a subscription starts that has never run. `earliest` handles every event that its topics"
+                    + " still hold, and `latest` only those that come afterwards.");
+    static final ConfigKey<Integer> SUBSCRIPTION_WORKERS = key(
+            "subscriptions.*.workers",
+            ValueType.NUMBER.between(1, 1000),
+            4,
+            "How many handlers of this subscription run at the same time for each source. Each worker needs a"
+                    + " database connection.");
     static final RetryKeys SUBSCRIPTION_RETRY =
             retry("subscriptions.*.retry", RetryPolicy.EVENTS, ATTEMPTS_DESCRIPTION, null);
     static final ConfigKey<OnDeadLetter> SUBSCRIPTION_ON_DEAD_LETTER =
@@ -270,71 +432,117 @@ final class ConfigKeys {
             "subscriptions.*.on-missing-handler",
             ValueType.oneOf(MissingHandler.class),
             MissingHandler.DEAD,
-            "Treatment of events whose name has had no handler for `missing-handler-timeout`.");
+            "What happens to events whose name has no handler. With `dead` they become dead letters after"
+                    + " `missing-handler-timeout`. With `wait` they wait without limit, and block their keys.");
     static final ConfigKey<Duration> SUBSCRIPTION_MISSING_HANDLER_TIMEOUT =
             add(MISSING_HANDLER_TIMEOUT.withPath("subscriptions.*.missing-handler-timeout"));
     static final ConfigKey<String> SUBSCRIPTION_SWITCHED_OFF = key(
             "subscriptions.*.switched-off.*",
             ValueType.TEXT,
             "",
-            "Disables an event name or pattern here; the value is the reason.");
+            "Keeps this process from handling the events of a name or pattern. They wait for an executor that"
+                    + " handles them, without using attempts. The value is the reason that operators see.");
 
-    static final ConfigKey<String> REDACT_EVENTS =
-            key("redact.events.*", ValueType.PATHS, "", "Secrets, by event pattern.");
+    static final ConfigKey<String> REDACT_EVENTS = key(
+            "redact.events.*",
+            ValueType.PATHS,
+            "",
+            "The secret fields and headers of the events that match this name or pattern, such as"
+                    + " `customer.card` or `headers.api-key`. All matching patterns apply.");
     static final ConfigKey<String> REDACT_COMMANDS =
-            key("redact.commands.*", ValueType.PATHS, "", "Secrets, by command pattern.");
-    static final ConfigKey<Scrub> SCRUB =
-            key("redact.scrub", ValueType.oneOf(Scrub.class), Scrub.ON_DONE, "When secrets are erased from rows.");
+            key("redact.commands.*", ValueType.PATHS, "", "The same for the commands that match this name or pattern.");
+    static final ConfigKey<Scrub> SCRUB = key(
+            "redact.scrub",
+            ValueType.oneOf(Scrub.class),
+            Scrub.ON_DONE,
+            "When secrets are erased from the rows in the database. `on-done` erases them once a row is"
+                    + " finished, which costs an UPDATE and needs an executor. With `never` they stay until the row is"
+                    + " deleted.");
 
     static final ConfigKey<Duration> RETENTION_DONE = key(
             "retention.done",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             RetentionConfig.DEFAULT_DONE,
-            "Retention of finished rows; 0s is unlimited.");
+            "How long events, inbox rows, and completed or cancelled commands stay in the tables; 0s keeps"
+                    + " them for ever. A longer time makes the tables larger. A shorter one leaves less to recover from,"
+                    + " and to recognize a duplicate by.");
     static final ConfigKey<Duration> RETENTION_DEAD = key(
             "retention.dead",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             RetentionConfig.DEFAULT_DEAD,
-            "Retention of dead letters; 0s is unlimited.");
+            "How long a dead letter can be replayed, counted from its last failure; 0s is unlimited. It is"
+                    + " then removed, unless it stops a key. Inbox rows are kept this long too, if it is finite and"
+                    + " longer than `retention.done`.");
     static final ConfigKey<Duration> RETENTION_EVERY = key(
             "retention.every",
             ValueType.DURATION.between(Duration.ofMinutes(1), Duration.ofDays(30)),
             RetentionConfig.DEFAULT_INTERVAL,
-            "Time between purges.");
+            "How often upkeep deletes what has expired. A shorter interval deletes less each time, but"
+                    + " searches the tables more often.");
 
     static final ConfigKey<Duration> VERIFY_EVERY = key(
             "verify.every",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofMinutes(30)),
             VerifyConfig.DEFAULT_INTERVAL,
-            "Time between upkeep's verifications of recent rows; 0s turns them off.");
+            "How often upkeep verifies the rows since its last pass; 0s turns that off. Verifying costs about"
+                    + " as much as one more consumer of each topic.");
     static final ConfigKey<Integer> VERIFY_MAX_RECORDS = key(
             "verify.max-records",
             ValueType.NUMBER.between(1, 1_000_000_000),
             VerifyConfig.DEFAULT_MAX_RECORDS,
-            "Raw records that one verification covers; it leaves out older ones.");
+            "The most raw records that one pass covers, which bounds its cost. Beyond that it leaves out the"
+                    + " older rows, so raise it if `tailrace_upkeep_unverified_seconds_total` grows.");
 
-    static final ConfigKey<Boolean> HTTP_ENABLED =
-            key("http.enabled", ValueType.BOOLEAN, true, "Serves metrics and health.");
-    static final ConfigKey<String> HTTP_HOST =
-            key("http.host", AddressParser.LISTEN_HOST, "127.0.0.1", "Listen address.");
-    static final ConfigKey<Integer> HTTP_PORT =
-            key("http.port", ValueType.NUMBER.between(0, 65_535), 9464, "0 takes a free port.");
+    static final ConfigKey<Boolean> HTTP_ENABLED = key(
+            "http.enabled",
+            ValueType.BOOLEAN,
+            true,
+            "Whether the process serves `/metrics`, `/health/live` and `/health/ready`.");
+    static final ConfigKey<String> HTTP_HOST = key(
+            "http.host",
+            AddressParser.LISTEN_HOST,
+            "127.0.0.1",
+            "The address on which to listen. Set it to `0.0.0.0` if Prometheus or a health check connects"
+                    + " from another machine or container.");
+    static final ConfigKey<Integer> HTTP_PORT = key(
+            "http.port",
+            ValueType.NUMBER.between(0, 65_535),
+            9464,
+            "The port on which to listen. Each process on a machine needs its own, and 0 takes a free one.");
 
-    static final ConfigKey<Boolean> CONSOLE_ENABLED =
-            key("console.enabled", ValueType.BOOLEAN, false, "`run` serves the web console.");
+    static final ConfigKey<Boolean> CONSOLE_ENABLED = key(
+            "console.enabled",
+            ValueType.BOOLEAN,
+            false,
+            "Whether `tailrace run` serves the console too. `tailrace console` serves it in any case.");
     static final ConfigKey<String> CONSOLE_HOST = key(
             "console.host",
             AddressParser.LISTEN_HOST,
             ConsoleConfig.DEFAULT_HOST,
-            "Listen address. Needs `users` unless loopback.");
+            "The address on which to listen. Any other than a loopback address requires `console.users`.");
     static final ConfigKey<Integer> CONSOLE_PORT = key(
-            "console.port", ValueType.NUMBER.between(0, 65_535), ConsoleConfig.DEFAULT_PORT, "0 takes a free port.");
-    static final ConfigKey<Boolean> CONSOLE_READ_ONLY =
-            key("console.read-only", ValueType.BOOLEAN, true, "Refuses all actions.");
-    static final ConfigKey<Boolean> CONSOLE_SHOW_PAYLOADS =
-            key("console.show-payloads", ValueType.BOOLEAN, false, "Shows redacted payloads.");
-    static final ConfigKey<String> CONSOLE_USERS =
-            key("console.users.*", ValueType.TEXT, "", "That user's password. Never printed.");
+            "console.port",
+            ValueType.NUMBER.between(0, 65_535),
+            ConsoleConfig.DEFAULT_PORT,
+            "The port on which to listen; 0 takes a free one.");
+    static final ConfigKey<Boolean> CONSOLE_READ_ONLY = key(
+            "console.read-only",
+            ValueType.BOOLEAN,
+            true,
+            "Whether the console refuses all actions. Turn it off to let its users replay dead letters,"
+                    + " change commands and pause names.");
+    static final ConfigKey<Boolean> CONSOLE_SHOW_PAYLOADS = key(
+            "console.show-payloads",
+            ValueType.BOOLEAN,
+            false,
+            "Whether the console shows payloads and application headers. It hides only the secrets that this"
+                    + " file lists under `redact`.");
+    static final ConfigKey<String> CONSOLE_USERS = key(
+            "console.users.*",
+            ValueType.TEXT,
+            "",
+            "The password of the user with this name. The login is HTTP Basic, so put a proxy with TLS in"
+                    + " front. Passwords are never printed.");
 
     static final List<ConfigKey<?>> ALL = List.copyOf(DECLARED);
 
@@ -352,12 +560,14 @@ final class ConfigKeys {
                 section + ".base",
                 ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofDays(1)),
                 policy.base(),
-                "First retry delay.");
+                "The delay before the first retry. It doubles with each further one. Each delay varies by up to"
+                        + " 20%, so that rows that failed together do not return together.");
         ConfigKey<Duration> cap = ConfigKey.of(
                 section + ".cap",
                 ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofDays(7)),
                 policy.cap(),
-                "Longest retry delay.");
+                "The longest delay between two tries, at least `base`. It bounds how long a key stays blocked"
+                        + " after the fault is mended.");
         ConfigKey<Integer> max = ConfigKey.of(
                 section + ".max-attempts",
                 ValueType.NUMBER.between(1, RetryPolicy.MOST_ATTEMPTS),

@@ -15,15 +15,93 @@ public final class ConfigReference {
         StringBuilder page = new StringBuilder("""
                 # Configuration keys
 
-                `tailrace config reference` prints these keys. `*` stands for a name of your choice, `[]` for a list element.
-                Durations are written as `250ms`, `10s`, `5m`, `2h` or `14d`, sizes as bytes, `64KiB`, `1MiB` or `2GiB`.
+                One YAML file configures all parts of Tailrace. This page lists every key, and
+                `tailrace config reference` prints it. [Configuration](../run/configuration.md) explains how to write
+                and check the file. The smallest one has only the required keys:
+
+                ```yaml
+                namespace: shop
+                source: {database: shop, user: tailrace}
+                kafka: {bootstrap-servers: "localhost:9092"}
+                ```
+
+                A dot in a key stands for one level of nesting, `*` for a name of your choice, and `[]` for an element
+                of a list. Durations are written as `250ms`, `10s`, `5m`, `2h` or `14d`, and sizes as a number of bytes,
+                `64KiB`, `1MiB` or `2GiB`.
                 """);
         keysBySection().forEach((section, keys) -> {
             page.append("\n## ").append(section).append("\n\n");
+            page.append(introduction(section)).append('\n');
             page.append("| key | value | default | meaning |\n|---|---|---|---|\n");
             keys.forEach(key -> page.append(formatRow(key)));
         });
         return page.toString();
+    }
+
+    /** Returns the paragraph that stands between a section's heading and its table. */
+    private static String introduction(String section) {
+        return switch (section) {
+            case "namespace" -> """
+                The namespace tells this installation from others on the same servers. All its processes must have the
+                same one.
+                """;
+            case "source" -> """
+                A source is a database that holds Tailrace's tables. These keys say how to
+                [connect to it](../run/postgres.md).
+                """;
+            case "sources[]" -> """
+                This list replaces `source` if Tailrace serves [several databases](../run/deployment.md). Each element
+                has the same keys.
+                """;
+            case "kafka" -> """
+                These keys say how to [connect to Kafka](../run/kafka.md).
+                """;
+            case "topics" -> """
+                These keys apply to the [topics](topics.md) that Tailrace creates. Each start also checks the existing
+                internal topics against them, and prints how to mend a difference.
+                """;
+            case "outbox" -> """
+                An [event](../use/events.md) can be a row of the outbox or only a message in the write-ahead log (WAL).
+                """;
+            case "engine" -> """
+                The engine copies committed rows from the WAL to Kafka. These keys weigh its latency and memory against
+                its throughput.
+                """;
+            case "router" -> """
+                The router sends events to their topics, and keeps the rows that must wait. Its `retry` delays apply
+                while a destination is down or an event has no route. Changes to [routes](../use/routes.md) and to
+                `retry` apply without a restart.
+                """;
+            case "executor" -> """
+                The executor runs [handlers](../use/handlers.md). Under `retry-by-name` and `switched-off`, `*` stands
+                for a command name or a pattern such as `billing.*`. Under [`webhooks`](../use/external.md), it stands
+                for one command name.
+                """;
+            case "subscriptions" -> """
+                A [subscription](../use/subscriptions.md) runs handlers for events, with its own retries and dead
+                letters. The first `*` is its name, which cannot be changed later.
+                """;
+            case "redact" -> """
+                These keys name the [secrets](../use/secrets.md) in your rows. Destinations and handlers still receive
+                them, but logs, errors, dead letters and the audit feed do not.
+                """;
+            case "retention" -> """
+                These keys say when [upkeep](../run/upkeep.md) deletes old rows and dead letters. Upkeep runs in an
+                executor, so nothing is deleted without one.
+                """;
+            case "verify" -> """
+                Upkeep regularly [verifies](../run/verify.md) that recent rows have arrived, and raises an alert if one
+                is missing or doubled.
+                """;
+            case "http" -> """
+                Each process serves its [metrics and health](../run/monitoring.md) over HTTP. The port has neither TLS
+                nor a login, so keep it private.
+                """;
+            case "console" -> """
+                The [web console](../run/console.md) shows where rows are, and lets operators act on them.
+                """;
+            default -> throw new IllegalStateException("the section %s has no introduction".formatted(section));
+        };
     }
 
     private static Map<String, List<ConfigKey<?>>> keysBySection() {

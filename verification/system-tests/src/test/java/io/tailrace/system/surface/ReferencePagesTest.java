@@ -17,10 +17,8 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine;
 
 /** Checks that the reference pages match the text generated from the code. Each part's own tests cover its metrics. */
 @RealParts
@@ -53,9 +51,7 @@ class ReferencePagesTest {
     void configuration() throws Exception {
         new ReferencePage("configuration")
                 .assertText(ConfigReference.markdown()
-                        .replaceFirst(
-                                "(## sources\\[]\n\n)(\\|.*\n)+",
-                                "$1This list replaces `source`. Each element has the same keys.\n")
+                        .replaceFirst("(## sources\\[]\n\n(?:.+\n)+)\n(\\|.*\n)+", "$1")
                         .replaceAll(
                                 "\\| `(\\S+)\\.base` .* as in (`\\S+`) .*\n(\\| `\\1\\..* as in \\2 .*\n)+",
                                 "| `$1` | | | Overrides the keys of $2. |\n")
@@ -65,17 +61,11 @@ class ReferencePagesTest {
 
     @Test
     void commandLine() throws Exception {
-        List<List<String>> rows = subcommands(CliSurface.root())
-                .map(verb -> List.of(
-                        "`" + verb.getCommandName() + "`",
-                        subcommands(verb)
-                                .map(child -> "`" + child.getCommandName() + "`")
-                                .collect(Collectors.joining(", ")),
-                        String.join(" ", verb.getCommandSpec().usageMessage().description())
-                                .split("(?<=\\.)\\s", 2)[0]
-                                .strip()))
-                .toList();
-        new ReferencePage("cli").assertTable("Verbs", List.of("verb", "followed by", "purpose"), rows);
+        CliPage printed = new CliPage(CliSurface.root());
+        // Each assertion may rewrite the page, so the next one reads it anew.
+        new ReferencePage("cli").assertTable("Exit codes", List.of("code", "meaning"), printed.exitCodes());
+        new ReferencePage("cli").assertTable("Common options", CliPage.OPTION_COLUMNS, printed.commonOptions());
+        new ReferencePage("cli").assertAfter("Verbs", printed.verbs());
     }
 
     @Test
@@ -104,11 +94,5 @@ class ReferencePagesTest {
             }
         }
         page.assertTable("Functions", List.of("function", "parameters", "effect"), rows);
-    }
-
-    private static Stream<CommandLine> subcommands(CommandLine verb) {
-        return verb.getSubcommands().values().stream()
-                .distinct()
-                .filter(child -> !child.getCommandName().equals("help"));
     }
 }
