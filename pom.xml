@@ -65,6 +65,11 @@
     <test.options/>
     <!-- Excluded test tags; see the profiles ci and long. -->
     <test.excluded>ci,long</test.excluded>
+    <!-- Whether `mvn test` also runs the tests that start servers. `mvn verify` always does. -->
+    <test.servers>false</test.servers>
+    <!-- Surefire reads these two when it starts, so the profile without-servers can still change them. -->
+    <excludedGroups>${test.excluded}</excludedGroups>
+    <forkCount>${test.forks}</forkCount>
     <!-- Whether loops in tests have their full size; see TestSize. -->
     <test.long>false</test.long>
     <!-- The server setups to test; see the profile houses. -->
@@ -77,7 +82,8 @@
     <rocksdb.version>10.1.3</rocksdb.version>
     <postgresql.version>42.7.13</postgresql.version>
     <hikaricp.version>7.0.2</hikaricp.version>
-    <!-- For benchmarks only. -->
+
+    <!-- For tests and benchmarks only -->
     <hibernate.version>6.6.53.Final</hibernate.version>
     <!-- 3.20 needs Java 21. -->
     <jooq.version>3.19.40</jooq.version>
@@ -654,7 +660,6 @@
           <version>3.5.6</version>
           <configuration>
             <!-- Forks are reused, so that their test classes share one PostgreSQL server and one broker. -->
-            <forkCount>${test.forks}</forkCount>
             <reuseForks>true</reuseForks>
             <!-- File system order varies, and could run a slow class last while the other forks are idle. -->
             <runOrder>alphabetical</runOrder>
@@ -665,7 +670,6 @@
             <includes>
               <include>**/*Test.java</include>
             </includes>
-            <excludedGroups>${test.excluded}</excludedGroups>
             <systemPropertyVariables>
               <tailrace.test.long>${test.long}</tailrace.test.long>
             </systemPropertyVariables>
@@ -832,6 +836,50 @@
       </properties>
     </profile>
 
+    <!-- A build that ends with the phase test leaves out the tests tagged servers, unless it selects tests by name or tag.
+         The remaining tests do not wait, so one JVM per module is enough.
+         A second Surefire execution would split the tests too, but `mvn verify` would then start its JVMs twice. -->
+    <profile>
+      <id>without-servers</id>
+      <activation>
+        <!-- The launcher and the image compile no tests, and need not download the plugin. -->
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <!-- Newer versions do not run on Maven 3.8. -->
+            <version>3.6.2</version>
+            <executions>
+              <execution>
+                <id>select-tests</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>bsh-property</goal>
+                </goals>
+                <configuration>
+                  <source><![CDATA[
+                    goals = session.getGoals();
+                    options = session.getUserProperties();
+                    endsWithTest = goals.lastIndexOf("test") == goals.size() - 1;
+                    selectsTests = options.containsKey("test") || options.containsKey("groups");
+                    if (endsWithTest && !selectsTests && "${test.servers}".equals("false")) {
+                        project.getProperties().setProperty("excludedGroups", "${test.excluded},servers");
+                        project.getProperties().setProperty("forkCount", "1");
+                    }
+                  ]]></source>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <!-- -Ppublish: adds sources and Javadoc to the libraries, and skips the tests. For Maven Central, the owner must add
          url, licenses, developers and scm to this pom and the BOM, and provide a verified namespace and a signing key. -->
     <profile>
@@ -885,6 +933,7 @@
       <id>ci</id>
       <properties>
         <test.excluded>long</test.excluded>
+        <test.servers>true</test.servers>
       </properties>
     </profile>
 
@@ -902,6 +951,7 @@
       <properties>
         <test.long>true</test.long>
         <test.excluded>none</test.excluded>
+        <test.servers>true</test.servers>
       </properties>
     </profile>
 
@@ -912,9 +962,11 @@
         <houses>all</houses>
         <test>SetupsTest</test>
         <test.excluded>none</test.excluded>
+        <test.servers>true</test.servers>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
     </profile>
+
     <!-- -Dsurface.record: runs only the compatibility tests, and records additions in docs/reference/released -->
     <profile>
       <id>surface</id>
@@ -925,6 +977,7 @@
       </activation>
       <properties>
         <test>ReleasedSurfaceTest,MetricNamesTest,DevTest</test>
+        <test.servers>true</test.servers>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
     </profile>

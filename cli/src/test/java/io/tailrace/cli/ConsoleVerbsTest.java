@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the verbs that serve the web console. */
+@Tag("servers")
 class ConsoleVerbsTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 

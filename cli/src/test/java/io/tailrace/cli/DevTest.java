@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code tailrace dev} end to end: inserts rows with SQL, operates on them with verbs, and restarts the process. */
+@Tag("servers")
 class DevTest {
 
     private static final Duration START_TIMEOUT = Duration.ofSeconds(90);

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests exactly-once routing when the only broker and the router are killed together during a transaction. */
+@Tag("servers")
 class ClusterCrashTest {
 
     private static final int KILLS = Integer.getInteger("tailrace.crash.kills", 2);

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the router while the broker with the group and transaction coordinators is down and the broker with the data
  * stays up.
  */
+@Tag("servers")
 class CoordinatorLostTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * its measurements.
  */
 @Tag("long")
+@Tag("servers")
 class MillionWaitingRowsTest {
 
     private static final int ROWS = Integer.getInteger("tailrace.million.rows", 1_000_000);

@@ -57,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests against a broker with client certificates, SCRAM, OAuth and a topic creation policy. */
 @Tag("ci")
+@Tag("servers")
 public class SecuredKafkaTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests both meanings of SIGHUP, on a pseudo-terminal from util-linux's {@code script}. */
 @EnabledOnOs(OS.LINUX)
+@Tag("servers")
 class ReloadSignalTest {
 
     private static final Path SCRIPT = Path.of("/usr/bin/script");

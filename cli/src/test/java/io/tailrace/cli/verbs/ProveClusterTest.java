@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code prove cluster} as a process. Pauses and warnings depend on the machine, so only counts are asserted. */
+@Tag("servers")
 class ProveClusterTest {
 
     @Test

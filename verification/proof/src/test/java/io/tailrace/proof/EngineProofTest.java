@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of the engine's crash test with every fault. {@link StockResumeTest} is its control. */
+@Tag("servers")
 class EngineProofTest {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the engine's crash test can fail, by running it on unmodified Debezium. */
 @Tag("long")
+@Tag("servers")
 class StockResumeTest {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of the executor's crash test that hits each kill point once. */
+@Tag("servers")
 class CommandsProofTest {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

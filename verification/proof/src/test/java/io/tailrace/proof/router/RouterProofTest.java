@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of the router's crash test that hits each kill point once, and retries missed points. */
+@Tag("servers")
 class RouterProofTest {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @SuppressWarnings("NullAway.Init") // by start()
+@Tag("servers")
 class AlertDrillsTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Follows the page after the broker was replaced by an empty one, under load. The router keeps its state directory, in
  * which an event waits for a forbidden destination.
  */
+@Tag("servers")
 class KafkaLossTest {
 
     private EmbeddedBroker broker;

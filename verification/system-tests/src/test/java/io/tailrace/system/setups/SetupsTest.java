@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the workload on the server setups listed in the system property {@code houses}, and prints one result row for
  * each.
  */
+@Tag("servers")
 class SetupsTest {
 
     @Test
