@@ -5,6 +5,7 @@ import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineRun.RetriableStartException;
 import io.tailrace.engine.preflight.PreflightCheck;
@@ -20,7 +21,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -70,7 +70,7 @@ public final class CdcEngine implements Part {
     private final CaptureProgress progress;
     private final SourceDatabase source;
     private final Thread supervisor;
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final StopSignal closing = new StopSignal();
     private final AtomicBoolean started = new AtomicBoolean();
     private final CompletableFuture<Boolean> firstOutcome = new CompletableFuture<>();
 
@@ -116,7 +116,8 @@ public final class CdcEngine implements Part {
         this.connections = new SourceConnections(config.source());
         PreflightCheck preflight = PreflightCheck.of(config);
         this.source = new SourceDatabase(connections, preflight);
-        this.slotMonitor = new SlotMonitor(connections, preflight, clock);
+        this.slotMonitor =
+                new SlotMonitor(connections, preflight, config.engine().heartbeatInterval(), clock);
         this.progress = new CaptureProgress(clock, slotMonitor::stats);
         this.state = new EngineState(config.slot(), config.engine(), progress, minStallTimeout);
         this.metrics = new EngineMetrics(registry, config.slot(), progress, this::ownHealth);
@@ -134,11 +135,11 @@ public final class CdcEngine implements Part {
     @Override
     public void start() {
         KafkaPropertiesValidator.requireValid(config.kafka());
-        if (!started.compareAndSet(false, true) || isClosing()) {
+        if (!started.compareAndSet(false, true) || closing.isStopped()) {
             throw new IllegalStateException("an engine can be started only once, and not after close()");
         }
         state.transitionTo(Health.State.STARTING, "");
-        slotMonitor.start(config.engine().heartbeatInterval());
+        slotMonitor.start();
         supervisor.start();
         try {
             firstOutcome.get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -163,7 +164,7 @@ public final class CdcEngine implements Part {
 
     @Override
     public void close() {
-        closing.countDown();
+        closing.stop();
         if (!started.get()) {
             state.transitionTo(Health.State.STOPPED, "");
             return;
@@ -205,14 +206,14 @@ public final class CdcEngine implements Part {
     private void supervise() {
         Duration delay = INITIAL_BACKOFF;
         try {
-            while (!isClosing()) {
+            while (!closing.isStopped()) {
                 long startNanos = System.nanoTime();
                 String failure = acquireLeaseAndRun();
                 if (currentRun != null) {
                     state.transitionTo(Health.State.FAILED, "Debezium did not stop; restart the process");
                     return;
                 }
-                if (isClosing()) {
+                if (closing.isStopped()) {
                     break;
                 }
                 if (!failure.isEmpty()) {
@@ -313,7 +314,7 @@ public final class CdcEngine implements Part {
         StallDetector stallDetector =
                 new StallDetector(config.slot(), state.stallTimeout(), this::writeHeartbeat, state);
         boolean streaming = false;
-        while (!isClosing()) {
+        while (!closing.isStopped()) {
             try {
                 return end.get(100, TimeUnit.MILLISECONDS);
             } catch (TimeoutException stillRunning) {
@@ -384,15 +385,11 @@ public final class CdcEngine implements Part {
         }
     }
 
-    private boolean isClosing() {
-        return closing.getCount() == 0;
-    }
-
     private void sleep(Duration delay) {
         try {
-            var unused = closing.await(delay.toMillis(), TimeUnit.MILLISECONDS);
+            var unused = closing.isStoppedWithin(delay);
         } catch (InterruptedException interrupted) {
-            closing.countDown();
+            closing.stop();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.tailrace.engine;
 
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.StartupTimer.StartupStep;
@@ -34,7 +35,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +80,7 @@ final class EngineRun {
 
     private boolean amongStandbys;
     private @Nullable RawProducer producer;
-    private @Nullable ExecutorService topicWatch;
+    private @Nullable BackgroundLoop topicWatch;
     private @Nullable BatchPublisher publisher;
     private volatile @Nullable WalStream stream;
 
@@ -192,7 +192,7 @@ final class EngineRun {
         long deadline = System.nanoTime() + timeout.toNanos();
         boolean stopped = true;
         if (topicWatch != null) {
-            topicWatch.shutdownNow();
+            topicWatch.stopNow();
         }
         try {
             if (publisher != null && !publisher.stop(min(BATCH_STOP_TIMEOUT, timeout.dividedBy(2)))) {

@@ -65,7 +65,7 @@ final class StandbyCheck {
         }
         if (last == null && !passed && System.nanoTime() - nextCheckNanos >= 0) {
             running = CompletableFuture.supplyAsync(
-                    this::check, task -> Daemons.start("tailrace-rehearsal-" + config.slot(), task));
+                    this::check, task -> Daemons.start("tailrace-standby-check-" + config.slot(), task));
         }
         return Optional.empty();
     }

@@ -2,9 +2,10 @@ package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -13,7 +14,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.PeerDiscovery;
-import io.tailrace.executor.consumer.RetryLoop;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.pause.PauseManager;
@@ -73,7 +73,7 @@ final class ChannelWorkers implements AutoCloseable {
     private final KeyedWorkerPool queues;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
-    private final RetryLoop refreshLoop;
+    private final BackgroundLoop refreshLoop;
     private final CountDownLatch firstRefresh = new CountDownLatch(1);
     private volatile Health sourceHealth = new Health(State.STARTING, "");
     private volatile @Nullable RowSource source;
@@ -86,7 +86,8 @@ final class ChannelWorkers implements AutoCloseable {
         this.metrics = new ExecutorMetrics(
                 registry, config.source().name(), name, config.executor().workers());
         this.queues = new KeyedWorkerPool(config.executor().workers());
-        this.refreshLoop = new RetryLoop("tailrace-executor-topics-" + name, this::refresh);
+        this.refreshLoop = BackgroundLoop.paced(
+                "tailrace-executor-topics-" + name, ExecutorConsumer.BACKOFF, this::refresh, this::failUnexpectedly);
     }
 
     /**
@@ -102,7 +103,7 @@ final class ChannelWorkers implements AutoCloseable {
         ReplySender replies = closeOnStop(new ReplySender(config, name, pool, channel.table(), metrics));
         // Runs once more at shutdown, after the producer has closed.
         closeOnStop(replies::recordDeadLetters);
-        closeOnStop(new PeriodicTask(
+        closeOnStop(BackgroundTasks.start(
                 "executor-announcer", Duration.ZERO, RECORD_DEAD_LETTERS_INTERVAL, replies::recordDeadLetters));
         closeOnStop(watchdog);
         closeOnStop(queues);
@@ -144,7 +145,7 @@ final class ChannelWorkers implements AutoCloseable {
     private Duration refresh() {
         try (Admin admin = KafkaClients.admin(config.kafka())) {
             Optional<Duration> wait = Optional.of(Duration.ZERO);
-            while (wait.isPresent() && refreshLoop.sleep(wait.get())) {
+            while (wait.isPresent() && refreshLoop.stopSignal().sleep(wait.get())) {
                 wait = Objects.requireNonNull(source).refresh(admin);
                 firstRefresh.countDown();
             }
@@ -169,11 +170,16 @@ final class ChannelWorkers implements AutoCloseable {
                 sourceHealth = new Health(State.WAITING, reason);
             }
         } catch (RuntimeException bug) {
-            LOG.error("Unexpected error while preparing the topics of {}; restart the executor", name, bug);
-            fail(bug.toString());
+            failUnexpectedly(bug);
         }
         firstRefresh.countDown();
-        return RetryLoop.BACKOFF;
+        return ExecutorConsumer.BACKOFF;
+    }
+
+    private void failUnexpectedly(Throwable bug) {
+        LOG.error("Unexpected error while preparing the topics of {}; restart the executor", name, bug);
+        fail(bug.toString());
+        firstRefresh.countDown();
     }
 
     private void fail(String detail) {
@@ -183,7 +189,7 @@ final class ChannelWorkers implements AutoCloseable {
 
     /** Joins the consumer group. Does nothing if the channel has joined or is closed. */
     synchronized void consume(ConsumerSpec consumerSpec) {
-        if (startedConsumer == null && !refreshLoop.isStopping()) {
+        if (startedConsumer == null && !refreshLoop.isStopped()) {
             ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(config, consumerSpec, queues, metrics));
             consumer.start();
             startedConsumer = consumer;

@@ -16,7 +16,6 @@ import io.tailrace.executor.SubscriptionPatterns.Role;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.EventDecoder;
 import io.tailrace.executor.consumer.ExecutorConsumer;
-import io.tailrace.executor.consumer.RetryLoop;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
 import java.time.Clock;
 import java.time.Duration;
@@ -107,7 +106,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         if (started && patterns.role() != Role.AWAIT_HANDOVER) {
             hidden.problem().ifPresentOrElse(workers::markWaiting, workers::markReady);
         }
-        return Optional.of(started ? DISCOVERY_INTERVAL : RetryLoop.BACKOFF);
+        return Optional.of(started ? DISCOVERY_INTERVAL : ExecutorConsumer.BACKOFF);
     }
 
     /** A router recreates them only if its configuration has the subscription. It reports those that stay missing. */

@@ -4,18 +4,19 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.PeriodicTask;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -55,8 +56,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -88,7 +87,7 @@ public final class OutboxRouter implements Part {
     private final Clock clock;
     private final LaneLimits limits;
     private final RouterState state = new RouterState();
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final StopSignal closing = new StopSignal();
 
     /** Run in reverse order. Guarded by itself, because {@link #close} can race with a start. */
     private final Deque<Runnable> closeActions = new ArrayDeque<>();
@@ -206,7 +205,7 @@ public final class OutboxRouter implements Part {
     @Override
     public void close() {
         state.transitionTo(State.STOPPED, "");
-        closing.countDown();
+        closing.stop();
         closeDownTo(0);
     }
 
@@ -261,7 +260,7 @@ public final class OutboxRouter implements Part {
 
     private void retryStart(Admin admin, ReloadableRoutes routes) {
         try {
-            while (!closing.await(START_RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+            while (!closing.isStoppedWithin(START_RETRY_INTERVAL)) {
                 try {
                     attemptStart(admin, routes);
                     return;
@@ -295,7 +294,7 @@ public final class OutboxRouter implements Part {
         Admin creationAdmin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
         register(
                 new ChannelTopicMonitor(admin, config, keeper(creationAdmin), channels, metrics).start(),
-                PeriodicTask::close);
+                BackgroundLoop::close);
         DestinationRegistry registry = register(new DestinationRegistry(config), DestinationRegistry::close);
         DestinationMonitor destinations = register(
                 new DestinationMonitor(
@@ -311,7 +310,7 @@ public final class OutboxRouter implements Part {
         RouterContext context = new RouterContext(
                 topics, config.subscriptionNames(), decider, rules, metrics, clock, channels::canDispatch);
         startMetricCollectors(admin, channels);
-        register(hanging.start(admin), PeriodicTask::close);
+        register(hanging.start(admin), BackgroundLoop::close);
         register(new DeadLetterGuard(config, channels::channels).start(), DeadLetterGuard::close);
         register(new CheckpointWriter(config), CheckpointWriter::close);
         Function<String, Set<String>> begun =
@@ -374,7 +373,7 @@ public final class OutboxRouter implements Part {
     /** Registers a resource for closing. If the router is already closed, closes the resource and throws. */
     private <T> T register(T resource, Consumer<T> close) {
         synchronized (closeActions) {
-            if (closing.getCount() > 0) {
+            if (!closing.isStopped()) {
                 closeActions.addLast(() -> close.accept(resource));
                 return resource;
             }

@@ -6,16 +6,14 @@ import io.tailrace.broker.client.MarkerBugCheck;
 import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
-import io.tailrace.contract.Daemons;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.position.WalPosition;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -75,25 +73,22 @@ public record EngineTopics(TailraceConfig config) {
 
     /**
      * Runs an action when a topic is gone or has another id. A broker that creates topics on demand replaces a deleted one, and the
-     * producer may write on without an error. The caller shuts the returned executor down.
+     * producer may write on without an error. The caller stops the returned loop.
      */
-    public ExecutorService watch(TopicIds expected, Runnable onChange) {
-        ScheduledExecutorService timer = Daemons.timer("tailrace-topics-" + config.slot(), 1);
-        long millis = config.engine()
-                .heartbeatInterval()
-                .multipliedBy(HEARTBEATS_PER_ID_CHECK)
-                .toMillis();
+    public BackgroundLoop watch(TopicIds expected, Runnable onChange) {
+        Duration interval = config.engine().heartbeatInterval().multipliedBy(HEARTBEATS_PER_ID_CHECK);
         Runnable check = () -> {
-            try {
-                if (!ids().equals(expected)) {
-                    onChange.run();
-                }
-            } catch (RuntimeException e) {
-                LOG.debug("Failed to read the topic ids; retrying at the next check: slot={}", config.slot(), e);
+            if (!ids().equals(expected)) {
+                onChange.run();
             }
         };
-        var unused = timer.scheduleWithFixedDelay(check, millis, millis, TimeUnit.MILLISECONDS);
-        return timer;
+        return BackgroundLoop.every(
+                        "tailrace-topics-" + config.slot(),
+                        interval,
+                        check,
+                        e -> LOG.debug(
+                                "Failed to read the topic ids; retrying at the next check: slot={}", config.slot(), e))
+                .startAfter(interval);
     }
 
     /** See {@link PositionTopic#readLast}. */

@@ -1,6 +1,6 @@
 package io.tailrace.engine.source;
 
-import io.tailrace.contract.Daemons;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Sha256;
 import io.tailrace.postgres.Sql;
 import java.nio.ByteBuffer;
@@ -11,8 +11,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,14 +38,17 @@ public final class SlotLease implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SlotLease.class);
 
     private final Connection connection;
-    private final ScheduledExecutorService pinger;
+    private final BackgroundLoop pinger;
     private final CompletableFuture<Throwable> lost = new CompletableFuture<>();
 
     private SlotLease(Connection connection, String slot) {
         this.connection = connection;
-        this.pinger = Daemons.timer("tailrace-lease-" + slot, 1);
-        long millis = PING_INTERVAL.toMillis();
-        var unused = pinger.scheduleWithFixedDelay(this::ping, millis, millis, TimeUnit.MILLISECONDS);
+        this.pinger = BackgroundLoop.every(
+                "tailrace-lease-" + slot,
+                PING_INTERVAL,
+                this::ping,
+                bug -> LOG.warn("Unexpected error while renewing the lease; retrying: slot={}", slot, bug));
+        pinger.startAfter(PING_INTERVAL);
     }
 
     /**
@@ -149,7 +150,7 @@ public final class SlotLease implements AutoCloseable {
     /** Releases the lease. If the database is unreachable, the lease expires instead. */
     @Override
     public void close() {
-        pinger.shutdownNow();
+        pinger.stopNow();
         SourceConnections.closeQuietly(connection);
     }
 
@@ -163,10 +164,10 @@ public final class SlotLease implements AutoCloseable {
         try {
             verifyHeld();
         } catch (SQLException e) {
-            if (!pinger.isShutdown()) {
+            if (!pinger.isStopped()) {
                 lost.complete(e);
             }
-            pinger.shutdown();
+            pinger.stop();
         }
     }
 }

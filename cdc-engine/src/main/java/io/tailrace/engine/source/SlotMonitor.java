@@ -1,6 +1,6 @@
 package io.tailrace.engine.source;
 
-import io.tailrace.contract.Daemons;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.engine.preflight.CapturedTable;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.postgres.Sql;
@@ -14,8 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +52,7 @@ public final class SlotMonitor implements AutoCloseable {
     private final String slot;
     private final Clock clock;
     private final PreflightCheck preflight;
-    private final ScheduledExecutorService scheduler;
+    private final BackgroundLoop loop;
     private final MovedTableWatch movedTables;
 
     private volatile Optional<SlotStats> stats = Optional.empty();
@@ -69,12 +67,13 @@ public final class SlotMonitor implements AutoCloseable {
     private boolean failoverMissing;
     private boolean amongStandbys;
 
-    public SlotMonitor(SourceConnections connections, PreflightCheck preflight, Clock clock) {
+    public SlotMonitor(SourceConnections connections, PreflightCheck preflight, Duration interval, Clock clock) {
         this.connections = connections;
         this.preflight = preflight;
         this.slot = preflight.slotName();
         this.clock = clock;
-        this.scheduler = Daemons.timer("tailrace-watch-" + slot, 1);
+        Duration delay = interval.compareTo(MIN_POLL_INTERVAL) < 0 ? MIN_POLL_INTERVAL : interval;
+        this.loop = BackgroundLoop.every("tailrace-watch-" + slot, delay, this::poll, this::onUnexpectedError);
         this.movedTables = new MovedTableWatch(preflight.tables(), slot);
     }
 
@@ -85,7 +84,7 @@ public final class SlotMonitor implements AutoCloseable {
 
     /** The result of the last poll; empty if there is no slot, the server does not respond, or this monitor is closed. */
     public Optional<SlotStats> stats() {
-        return scheduler.isShutdown() ? Optional.empty() : stats;
+        return loop.isStopped() ? Optional.empty() : stats;
     }
 
     /** Sets the action to run when {@link PreflightCheck#maySkipRows} holds. Replaces the previous action. */
@@ -107,15 +106,14 @@ public final class SlotMonitor implements AutoCloseable {
     }
 
     /** Starts polling immediately. */
-    public void start(Duration interval) {
-        Duration delay = interval.compareTo(MIN_POLL_INTERVAL) < 0 ? MIN_POLL_INTERVAL : interval;
-        var unused = scheduler.scheduleWithFixedDelay(this::poll, 0, delay.toMillis(), TimeUnit.MILLISECONDS);
+    public void start() {
+        loop.start();
     }
 
     /** Stops polling. Closing the connection ends a poll in progress. */
     @Override
     public void close() {
-        scheduler.shutdownNow();
+        loop.stopNow();
         closeConnection();
     }
 
@@ -126,13 +124,17 @@ public final class SlotMonitor implements AutoCloseable {
         } catch (SQLException e) {
             LOG.debug("Failed to query the slot; retrying at the next poll: slot={}", slot, e);
             closeConnection();
-        } catch (RuntimeException bug) {
-            // An uncaught exception would silently cancel the scheduled task.
-            LOG.warn("Unexpected error while monitoring the slot; retrying at the next poll: slot={}", slot, bug);
+        } catch (RuntimeException | Error bug) {
+            stats = Optional.empty();
             closeConnection();
+            throw bug;
         }
         current.ifPresent(this::logChanges);
         stats = current;
+    }
+
+    private void onUnexpectedError(Throwable bug) {
+        LOG.warn("Unexpected error while monitoring the slot; retrying at the next poll: slot={}", slot, bug);
     }
 
     private Optional<SlotStats> query() throws SQLException {

@@ -2,12 +2,12 @@ package io.tailrace.cli.movein;
 
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.movein.MovedTable;
 import io.tailrace.engine.source.MovedTables;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.moved.MovedTableCheck;
 import io.tailrace.postgres.moved.MovedTableStatus;
@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -293,7 +292,7 @@ public final class ChangeOver {
 
     private void awaitConnector(String lsn, Duration timeout, String consequence) throws SQLException {
         long start = System.nanoTime();
-        StoppableSleep pause = StoppableSleep.stoppedBy(new CountDownLatch(1));
+        StopSignal pause = new StopSignal();
         while (!Sql.isTrue(
                 connection,
                 "SELECT confirmed_flush_lsn >= ?::pg_lsn FROM pg_replication_slots WHERE slot_name = ?",

@@ -1,6 +1,7 @@
 package io.tailrace.cli.runtime;
 
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.contract.StopSignal;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -25,7 +26,7 @@ public final class GracefulShutdown implements AutoCloseable {
     /** The time limit of the {@link #onStopTimeout} action. */
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
 
-    private final CountDownLatch requested = new CountDownLatch(1);
+    private final StopSignal requested = new StopSignal();
     private final CountDownLatch finished = new CountDownLatch(1);
     private final Thread hook = new Thread(this::onSignal, "tailrace-signal");
 
@@ -52,11 +53,11 @@ public final class GracefulShutdown implements AutoCloseable {
 
     /** Waits up to the given time and returns whether shutdown was requested. */
     public boolean isRequestedWithin(Duration timeout) throws InterruptedException {
-        return requested.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        return requested.isStoppedWithin(timeout);
     }
 
     public void awaitRequest() throws InterruptedException {
-        requested.await();
+        requested.awaitStop();
     }
 
     Duration stopTimeout() {
@@ -89,11 +90,11 @@ public final class GracefulShutdown implements AutoCloseable {
     }
 
     private void onSignal() {
-        requested.countDown();
+        requested.stop();
         try {
             Duration timeout = stopTimeout.get();
             if (!finished.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                Thread cleanup = new Thread(timeoutCleanup.get(), "tailrace-last");
+                Thread cleanup = new Thread(timeoutCleanup.get(), "tailrace-exit-cleanup");
                 cleanup.start();
                 cleanup.join(CLEANUP_TIMEOUT.toMillis());
                 System.err.println("Shutdown did not finish within " + timeout.toSeconds() + " s; forcing exit.");

@@ -7,6 +7,7 @@ import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.KafkaTimeouts;
 import io.tailrace.broker.read.ConsumerPositions;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -55,6 +56,9 @@ public final class ExecutorConsumer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExecutorConsumer.class);
 
+    /** The wait before a failed call to Kafka is repeated. */
+    public static final Duration BACKOFF = Duration.ofSeconds(1);
+
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
     /** Bounds how much the next owner rereads after a crash. */
@@ -85,7 +89,8 @@ public final class ExecutorConsumer implements AutoCloseable {
     private final ConsumerSpec spec;
 
     private final ConsumerHealth state = new ConsumerHealth();
-    private final RetryLoop loop = new RetryLoop("tailrace-executor-intake", this::run);
+    private final BackgroundLoop loop =
+            BackgroundLoop.paced("tailrace-executor-intake", BACKOFF, this::run, this::failUnexpectedly);
     private final Queue<CommitRequest> initialOffsets = new ConcurrentLinkedQueue<>();
 
     private long nextCommit = System.nanoTime();
@@ -165,7 +170,8 @@ public final class ExecutorConsumer implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (!loop.stop(KAFKA_CALL_TIMEOUT.multipliedBy(3))) {
+        loop.stop();
+        if (!loop.join(KAFKA_CALL_TIMEOUT.multipliedBy(3))) {
             LOG.warn(
                     "Executor consumer did not leave its group in time; its partitions are reassigned after the session timeout");
         }
@@ -179,7 +185,7 @@ public final class ExecutorConsumer implements AutoCloseable {
             lastContactNanos = System.nanoTime();
             metrics.setQueued(0);
             metrics.oldestUnfinishedNanos(OptionalLong.empty());
-            return RetryLoop.BACKOFF;
+            return BACKOFF;
         }
         try {
             KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
@@ -188,7 +194,7 @@ public final class ExecutorConsumer implements AutoCloseable {
                     consumer, queues, metrics, startOffsets, () -> lastContactNanos = System.nanoTime());
             try {
                 List<String> topics = List.of();
-                while (!loop.isStopping() && !startOffsets.isOutdated()) {
+                while (!loop.isStopped() && !startOffsets.isOutdated()) {
                     List<String> currentTopics = spec.topics().get();
                     if (currentTopics.isEmpty()) {
                         break;
@@ -217,7 +223,14 @@ public final class ExecutorConsumer implements AutoCloseable {
             LOG.error("Unexpected error in the executor consumer; restarting it", bug);
             metrics.intakeRestarted();
         }
-        return RetryLoop.BACKOFF;
+        return BACKOFF;
+    }
+
+    /** After an {@link Error} a new consumer is likely to fail too, and each would rebalance the whole group. */
+    private void failUnexpectedly(Throwable error) {
+        loop.stop();
+        LOG.error("The executor consumer stopped after an unexpected error", error);
+        state.setState(State.FAILED, error.toString());
     }
 
     private Map<String, Object> settings() {

@@ -1,8 +1,9 @@
 package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.retry.ErrorDetails;
@@ -110,8 +111,9 @@ public final class PeerDiscovery {
     }
 
     /** Keeps the metric current while no command is forwarded. The caller closes the task. */
-    public PeriodicTask start() {
-        return new PeriodicTask("executor-handler-sets", REFRESH_INTERVAL, REFRESH_INTERVAL, this::refreshIfExpired);
+    public BackgroundLoop start() {
+        return BackgroundTasks.start(
+                "executor-handler-sets", REFRESH_INTERVAL, REFRESH_INTERVAL, this::refreshIfExpired);
     }
 
     /** Where to forward a record; empty when every running set of handlers has seen it. */

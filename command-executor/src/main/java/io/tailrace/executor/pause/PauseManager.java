@@ -75,7 +75,7 @@ public final class PauseManager implements AutoCloseable {
     private final Predicate<String> handled;
     private final ExecutorConfig config;
     private final String logSubject;
-    private final ScheduledExecutorService timer = Daemons.timer("tailrace-executor-holds", 1);
+    private final ScheduledExecutorService timer = Daemons.timer("tailrace-executor-pauses", 1);
 
     /** Only names with a handler have one, which bounds their number. */
     private final Map<String, CircuitBreaker> breakers = new ConcurrentHashMap<>();

@@ -7,11 +7,11 @@ import io.tailrace.broker.client.KafkaTimeouts;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.read.ConsumerPositions;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.ScrubTable;
-import io.tailrace.executor.consumer.RetryLoop;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,6 +47,9 @@ public final class SecretScrubber implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SecretScrubber.class);
 
+    /** The wait after a failure, and between two retries of deferred rows. */
+    private static final Duration BACKOFF = Duration.ofSeconds(1);
+
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
@@ -68,7 +71,8 @@ public final class SecretScrubber implements AutoCloseable {
     private final ExecutorMetrics metrics;
     private final InstantSource clock;
     private final Secrets secrets;
-    private final RetryLoop loop = new RetryLoop("tailrace-executor-scrub", this::run);
+    private final BackgroundLoop loop =
+            BackgroundLoop.paced("tailrace-executor-scrub", BACKOFF, this::run, this::failUnexpectedly);
     private boolean offsetsInitialized;
     private boolean logged;
 
@@ -103,7 +107,8 @@ public final class SecretScrubber implements AutoCloseable {
 
     @Override
     public void close() {
-        loop.stop(CLOSE_TIMEOUT.multipliedBy(2));
+        loop.stop();
+        loop.join(CLOSE_TIMEOUT.multipliedBy(2));
     }
 
     private Duration run() {
@@ -112,12 +117,7 @@ public final class SecretScrubber implements AutoCloseable {
             consume();
             return Duration.ZERO;
         } catch (StartRefused | InvalidOffsetException e) {
-            LOG.error(
-                    "Erasing of secrets has stopped; finished rows keep their secrets"
-                            + " until you correct this and restart the executor: source={} {}",
-                    config.source().name(),
-                    e.getMessage());
-            loop.stop();
+            giveUp(String.valueOf(e.getMessage()));
         } catch (KafkaException | SQLException outage) {
             logOutage(outage);
         } catch (RuntimeException bug) {
@@ -127,7 +127,23 @@ public final class SecretScrubber implements AutoCloseable {
                     bug);
         }
         markLagging(clock.millis());
-        return RetryLoop.BACKOFF;
+        return BACKOFF;
+    }
+
+    private void giveUp(String cause) {
+        LOG.error(
+                "Erasing of secrets has stopped; finished rows keep their secrets"
+                        + " until you correct this and restart the executor: source={} {}",
+                config.source().name(),
+                cause);
+        loop.stop();
+    }
+
+    /** After an {@link Error} a new consumer is likely to fail too, and each would rebalance the whole group. */
+    private void failUnexpectedly(Throwable error) {
+        LOG.error("Unexpected error while erasing secrets from finished rows", error);
+        giveUp(error.toString());
+        markLagging(clock.millis());
     }
 
     private String group() {
@@ -160,7 +176,7 @@ public final class SecretScrubber implements AutoCloseable {
             List<ScrubRequest> deferred = new ArrayList<>();
             Map<TopicPartition, OffsetAndMetadata> committed = Map.of();
             long lastRetryMillis = clock.millis();
-            while (!loop.isStopping()) {
+            while (!loop.isStopped()) {
                 consumer.resume(consumer.paused());
                 if (deferred.size() >= MAX_DEFERRED) {
                     consumer.pause(consumer.assignment());
@@ -168,7 +184,7 @@ public final class SecretScrubber implements AutoCloseable {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
                 // The new owner of a revoked partition reads its requests again.
                 deferred.removeIf(request -> !consumer.assignment().contains(request.partition()));
-                if (!deferred.isEmpty() && clock.millis() - lastRetryMillis >= RetryLoop.BACKOFF.toMillis()) {
+                if (!deferred.isEmpty() && clock.millis() - lastRetryMillis >= BACKOFF.toMillis()) {
                     retryNext(deferred);
                     lastRetryMillis = clock.millis();
                 }

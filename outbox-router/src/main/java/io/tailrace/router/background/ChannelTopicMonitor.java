@@ -1,12 +1,13 @@
 package io.tailrace.router.background;
 
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.PeriodicTask;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.broker.offsets.TopicLosses.Loss;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.destination.ChannelStates;
@@ -103,9 +104,9 @@ public final class ChannelTopicMonitor {
      *
      * @throws KafkaException if the cluster is unreachable
      */
-    public PeriodicTask start() {
+    public BackgroundLoop start() {
         check();
-        return new PeriodicTask("channel topics", CHECK_INTERVAL, CHECK_INTERVAL, () -> {
+        return BackgroundTasks.start("channel topics", CHECK_INTERVAL, CHECK_INTERVAL, () -> {
             try {
                 check();
             } catch (KafkaException e) {

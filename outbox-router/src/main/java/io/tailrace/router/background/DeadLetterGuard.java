@@ -4,7 +4,7 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.topic.TopicSpec;
-import io.tailrace.contract.Daemons;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -52,8 +51,11 @@ public final class DeadLetterGuard implements AutoCloseable {
     private static final int MAX_LETTERS = 50_000;
 
     private final TailraceConfig config;
-    private final Thread thread = Daemons.thread("tailrace-dead-letter-guard", this::run);
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final BackgroundLoop loop = BackgroundLoop.paced(
+            "tailrace-dead-letter-guard",
+            Duration.ofMillis(MIN_PAUSE_MS),
+            this::runPass,
+            error -> LOG.error("Protecting dead letters from compaction failed and is retried", error));
 
     /** End offsets up to which partitions have no hidden letter. */
     private final Map<TopicPartition, Long> checked = new HashMap<>();
@@ -76,32 +78,21 @@ public final class DeadLetterGuard implements AutoCloseable {
 
     /** Starts the first pass. */
     public DeadLetterGuard start() {
-        thread.start();
+        loop.start();
         return this;
     }
 
     @Override
     public void close() {
-        closing.countDown();
-        thread.interrupt();
+        loop.stopNow();
     }
 
-    private boolean isClosed() {
-        return closing.getCount() == 0;
-    }
-
-    private void run() {
-        try {
-            long pauseMs = 0;
-            while (!closing.await(pauseMs, TimeUnit.MILLISECONDS)) {
-                long startNanos = System.nanoTime();
-                attempt("connecting to Kafka", this::checkAllTopics);
-                long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-                pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * tookMs));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    /** Returns the pause before the next pass. */
+    private Duration runPass() {
+        long startNanos = System.nanoTime();
+        attempt("connecting to Kafka", this::checkAllTopics);
+        long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+        return Duration.ofMillis(Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * tookMs)));
     }
 
     /** Checks every topic once. A failure is logged, and does not affect other topics. */
@@ -130,7 +121,7 @@ public final class DeadLetterGuard implements AutoCloseable {
     }
 
     private void attempt(String step, Runnable work) {
-        if (isClosed()) {
+        if (loop.isStopped()) {
             return;
         }
         try {
@@ -144,7 +135,7 @@ public final class DeadLetterGuard implements AutoCloseable {
         } catch (UnknownTopicOrPartitionException e) {
             LOG.debug("Dead letter topic is missing, so this maintenance step is skipped: {}", step, e);
         } catch (RuntimeException failed) {
-            if (!isClosed() && failing.add(step)) {
+            if (!loop.isStopped() && failing.add(step)) {
                 LOG.warn(
                         "Dead letters that share a row id may be lost to compaction: {} failed and is retried: {}",
                         step,

@@ -1,9 +1,10 @@
 package io.tailrace.router.background;
 
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
@@ -49,7 +50,7 @@ public final class DeadLetterMonitor implements AutoCloseable {
     private final KafkaConsumer<byte[], byte[]> consumer;
     private final Supplier<Map<String, FollowedTopic>> topics;
     private final Map<String, FollowedTopic> followed = new HashMap<>();
-    private final PeriodicTask task;
+    private final BackgroundLoop task;
 
     /** Starts following the dead letter topics of all channels, including subscriptions that appear later. */
     public static DeadLetterMonitor of(TailraceConfig config, ChannelStates channels, RouterMetrics metrics) {
@@ -78,7 +79,7 @@ public final class DeadLetterMonitor implements AutoCloseable {
         settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
         this.consumer = KafkaClients.consumer(settings);
         this.topics = topics;
-        this.task = new PeriodicTask("dead letter metrics", Duration.ZERO, POLL_INTERVAL, this::pollToEnd);
+        this.task = BackgroundTasks.start("dead letter metrics", Duration.ZERO, POLL_INTERVAL, this::pollToEnd);
     }
 
     @Override

@@ -1,10 +1,11 @@
 package io.tailrace.router.background;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.MarkerBugCheck;
-import io.tailrace.broker.client.PeriodicTask;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.RouterTopology;
 import java.time.Duration;
@@ -47,10 +48,10 @@ public final class HangingTransactionMonitor {
     }
 
     /** Warns about brokers with the bug, and starts the checks. The caller closes the task, and then the client. */
-    public PeriodicTask start(Admin admin) {
+    public BackgroundLoop start(Admin admin) {
         MarkerBugCheck.logOnce(admin, config.kafka());
         Duration interval = INTERVAL.plus(config.router().commitInterval());
-        return new PeriodicTask("hanging transactions", interval, interval, () -> check(admin));
+        return BackgroundTasks.start("hanging transactions", interval, interval, () -> check(admin));
     }
 
     /** Describes the hanging transactions; empty if there are none. Thread-safe. */

@@ -1,10 +1,11 @@
 package io.tailrace.router.background;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
@@ -46,7 +47,7 @@ public final class RouterBacklogMonitor implements AutoCloseable {
     private final Set<String> topics;
     private final BacklogMetrics pending;
     private final KafkaConsumer<byte[], byte[]> consumer;
-    private final PeriodicTask task;
+    private final BackgroundLoop task;
 
     /**
      * Starts the background task.
@@ -77,7 +78,7 @@ public final class RouterBacklogMonitor implements AutoCloseable {
         this.topics = Set.copyOf(topics);
         this.pending = pending;
         this.consumer = KafkaClients.consumer(settings);
-        this.task = new PeriodicTask("backlog metrics", Duration.ZERO, interval, () -> {
+        this.task = BackgroundTasks.start("backlog metrics", Duration.ZERO, interval, () -> {
             try {
                 measure();
             } catch (KafkaException e) {

@@ -1,8 +1,9 @@
 package io.tailrace.router.background;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
@@ -64,7 +65,7 @@ public final class TopicTrimmer implements AutoCloseable {
     /** The last reported failure of each topic. */
     private final Map<String, String> loggedFailures = new HashMap<>();
 
-    private @Nullable PeriodicTask task;
+    private @Nullable BackgroundLoop task;
 
     /**
      * The consumer groups that read a topic.
@@ -159,7 +160,7 @@ public final class TopicTrimmer implements AutoCloseable {
 
     /** Starts periodic trimming. */
     public TopicTrimmer start() {
-        task = new PeriodicTask("trimmer", TRIM_INTERVAL, TRIM_INTERVAL, this::trim);
+        task = BackgroundTasks.start("trimmer", TRIM_INTERVAL, TRIM_INTERVAL, this::trim);
         return this;
     }
 

@@ -4,7 +4,7 @@ import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
-import io.tailrace.contract.Daemons;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.BrokerRejection;
@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -95,11 +94,12 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     private final RejectionTracker rejections = new RejectionTracker(DestinationMonitor::monotonicMillis);
     private final Map<String, TrackedDestination> destinations = new ConcurrentHashMap<>();
     private volatile long evictionMillis = MIN_EVICTION_MILLIS;
-    /** Each permit is a request for an early check. One check serves all pending requests. */
-    private final Semaphore checkRequests = new Semaphore(0);
-
-    private final Thread thread = Daemons.thread("tailrace-router-destinations", this::run);
-    private volatile boolean closed;
+    /** Woken for an early check. */
+    private final BackgroundLoop loop = BackgroundLoop.every(
+            "tailrace-router-destinations",
+            CHECK_INTERVAL,
+            this::checkOrPause,
+            bug -> LOG.error("Checking the router's output topics failed and is retried", bug));
 
     /**
      * Starts the monitor thread.
@@ -127,7 +127,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         this.coordinatorCheck = coordinatorCheck;
         this.gate = gate;
         this.metrics = metrics;
-        thread.start();
+        loop.startAfter(CHECK_INTERVAL);
     }
 
     @Override
@@ -135,14 +135,14 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         TrackedDestination tracked = destinations.get(topic);
         if (tracked == null) {
             tracked = destinations.computeIfAbsent(topic, any -> new TrackedDestination());
-            checkRequests.release();
+            loop.wake();
         }
         tracked.requestedAt = monotonicMillis();
         DestinationStatus observed = tracked.observed;
         if (!tracked.requested) {
             tracked.requested = true;
             if (observed.state() == State.UNKNOWN) {
-                checkRequests.release();
+                loop.wake();
             }
         }
         return rejections
@@ -206,30 +206,18 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
 
     @Override
     public void close() {
-        closed = true;
-        checkRequests.release();
-        thread.interrupt();
+        loop.stopNow();
     }
 
-    private void run() {
-        while (!closed) {
-            try {
-                checkRequests.tryAcquire(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-                checkRequests.drainPermits();
-                check();
-            } catch (InterruptedException e) {
-                return;
-            } catch (KafkaException outage) {
-                // Keep the last known states: a broker outage does not mark individual destinations as down.
-                if (!closed) {
-                    String prefix = FailureKinds.needsOperator(outage)
-                            ? "Kafka refuses the router: "
-                            : "Kafka does not answer: ";
-                    gate.pause(prefix + outage.getMessage() + KafkaErrors.advice(outage));
-                }
-            } catch (RuntimeException bug) {
-                // Keep the thread alive, because no other thread updates the gate.
-                LOG.error("Checking the router's output topics failed and is retried", bug);
+    private void checkOrPause() {
+        try {
+            check();
+        } catch (KafkaException outage) {
+            // Keep the last known states: a broker outage does not mark individual destinations as down.
+            if (!loop.isStopped()) {
+                String prefix =
+                        FailureKinds.needsOperator(outage) ? "Kafka refuses the router: " : "Kafka does not answer: ";
+                gate.pause(prefix + outage.getMessage() + KafkaErrors.advice(outage));
             }
         }
     }
@@ -280,7 +268,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         }
         boolean requested = tracked.requested;
         tracked.requested = false;
-        if (state.state() == State.WRITABLE && !registry.admit(topic, state, checkRequests::release)) {
+        if (state.state() == State.WRITABLE && !registry.admit(topic, state, loop::wake)) {
             transition(topic, tracked, DestinationStatus.UNKNOWN);
         } else if (state.state() != State.MISSING) {
             transition(topic, tracked, state);
@@ -304,7 +292,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
             tracked.isBeingCreated = false;
             if (error == null) {
                 // Check the new topic at once.
-                checkRequests.release();
+                loop.wake();
             } else {
                 transition(topic, tracked, creationFailure(topic, error));
             }

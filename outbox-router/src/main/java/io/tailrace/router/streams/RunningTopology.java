@@ -1,9 +1,10 @@
 package io.tailrace.router.streams;
 
 import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
@@ -48,7 +49,7 @@ public final class RunningTopology implements AutoCloseable {
     private final KafkaStreams streams;
     private final StreamThreadFailureHandler failureHandler;
     private final RouterStateDirectory stateDirectory;
-    private final PeriodicTask journalCheck;
+    private final BackgroundLoop journalCheck;
     private final Runnable saveOffsets;
     private final BiConsumer<State, String> healthListener;
     private volatile boolean isStopping;
@@ -119,7 +120,7 @@ public final class RunningTopology implements AutoCloseable {
             throw e;
         }
         stateDirectory.restoreModifiedTimes();
-        this.journalCheck = new PeriodicTask(
+        this.journalCheck = BackgroundTasks.start(
                 "offset journal",
                 JOURNAL_CHECK_INTERVAL,
                 JOURNAL_CHECK_INTERVAL,

@@ -4,12 +4,12 @@ import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.failure.FailureKind;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -46,7 +46,7 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
     private final Consumer<String> removeMember;
     private final BiConsumer<State, String> healthListener;
     private final LongSupplier clockMillis;
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final StopSignal closing = new StopSignal();
 
     /** This field and those below are guarded by {@code this}. */
     private final Queue<String> failedThreads = new ArrayDeque<>();
@@ -123,7 +123,7 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
             return;
         }
         // Retry until the cluster responds, because this thread would otherwise fail too.
-        for (; !isClosed(); tries++) {
+        for (; !closing.isStopped(); tries++) {
             backOff(Math.min(maxBackoffMillis(), INITIAL_BACKOFF_MILLIS << Math.min(tries - 1, 10)));
             try {
                 removeFailedMembers();
@@ -152,7 +152,7 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
     /** Wakes all threads that are in backoff. */
     @Override
     public void close() {
-        closing.countDown();
+        closing.stop();
     }
 
     private synchronized int failureCount() {
@@ -163,16 +163,10 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
         return lastFailureKind == FailureKind.TRANSIENT ? MAX_OUTAGE_BACKOFF_MILLIS : MAX_BACKOFF_MILLIS;
     }
 
-    private boolean isClosed() {
-        return closing.getCount() == 0;
-    }
-
     private void backOff(long delayMillis) {
-        try {
-            closing.await(delayMillis, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            closing.countDown();
+        if (!closing.sleep(Duration.ofMillis(delayMillis))) {
+            // An interrupt counts as a close.
+            closing.stop();
         }
     }
 

@@ -1,10 +1,11 @@
 package io.tailrace.broker.offsets;
 
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.PeriodicTask;
 import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
@@ -35,7 +36,7 @@ public final class CheckpointWriter implements AutoCloseable {
 
     private static final long STOP_TIMEOUT_MS = 5_000;
 
-    private final PeriodicTask task;
+    private final BackgroundLoop task;
 
     /** Starts the periodic task for all groups. The task also logs records in added partitions, which no group reads. */
     public CheckpointWriter(TailraceConfig config) {
@@ -46,7 +47,7 @@ public final class CheckpointWriter implements AutoCloseable {
                         .filter(spec -> !spec.allowsMorePartitions())
                         .map(TopicSpec::name)
                         .toList();
-        task = new PeriodicTask("offset checkpoints", INTERVAL, INTERVAL, () -> {
+        task = BackgroundTasks.start("offset checkpoints", INTERVAL, INTERVAL, () -> {
             save(config, groups);
             try (Admin admin = KafkaClients.admin(config.kafka())) {
                 new PartitionCountCheck(admin, config).requireEmpty(keyedTopics);

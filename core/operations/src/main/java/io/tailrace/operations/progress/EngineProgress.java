@@ -1,7 +1,7 @@
 package io.tailrace.operations.progress;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.StandbyNames;
 import java.sql.Connection;
@@ -45,14 +45,14 @@ public final class EngineProgress {
      *
      * @return empty on timeout or shutdown, or if the slot does not exist
      */
-    public Optional<ReadHorizon> awaitConfirmed(Connection connection, Duration timeout, StoppableSleep sleeper)
+    public Optional<ReadHorizon> awaitConfirmed(Connection connection, Duration timeout, StopSignal stop)
             throws SQLException {
         record WalSnapshot(long xmin, String lsn) {}
         WalSnapshot now = Sql.one(connection, SELECT_HORIZON, row -> new WalSnapshot(row.getLong(1), row.getString(2)));
         long deadline = System.nanoTime()
                 + StandbyNames.slotTimeout(connection, config, timeout).toNanos();
         while (!Sql.isTrue(connection, CONFIRMED, now.lsn(), config.slot())) {
-            if (System.nanoTime() - deadline > 0 || !sleeper.sleep(POLL_INTERVAL)) {
+            if (System.nanoTime() - deadline > 0 || !stop.sleep(POLL_INTERVAL)) {
                 return Optional.empty();
             }
         }
@@ -63,15 +63,15 @@ public final class EngineProgress {
      * Like {@link #awaitConfirmed}, for rows that a recovery may need. A slot created during the wait starts beyond the position
      * although no engine has read it, so the slot must confirm a second position.
      */
-    public Optional<ReadHorizon> awaitConfirmedTwice(Connection connection, Duration timeout, StoppableSleep sleeper)
+    public Optional<ReadHorizon> awaitConfirmedTwice(Connection connection, Duration timeout, StopSignal stop)
             throws SQLException {
-        Optional<ReadHorizon> first = awaitConfirmed(connection, timeout, sleeper);
+        Optional<ReadHorizon> first = awaitConfirmed(connection, timeout, stop);
         if (first.isEmpty()) {
             return first;
         }
 
         // Write a commit record, so that the second position is after the start of a new slot.
         Sql.run(connection, "SELECT pg_current_xact_id()");
-        return awaitConfirmed(connection, timeout, sleeper).isPresent() ? first : Optional.empty();
+        return awaitConfirmed(connection, timeout, stop).isPresent() ? first : Optional.empty();
     }
 }

@@ -1,17 +1,16 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,22 +60,22 @@ public final class CommandPurge {
             throw new IllegalArgumentException(
                     "the age of the commands to purge must be %s or more, is %s".formatted(MIN_AGE, age));
         }
-        StoppableSleep sleeper = StoppableSleep.stoppedBy(new CountDownLatch(1));
+        StopSignal stop = new StopSignal();
         RowPurger rows = RowPurger.ofCommands(tables, name.map(CommandAdmin::likePattern));
         return database.call("purging commands", connection -> {
-            Optional<ReadHorizon> horizon = engine.awaitConfirmed(connection, ENGINE_TIMEOUT, sleeper);
+            Optional<ReadHorizon> horizon = engine.awaitConfirmed(connection, ENGINE_TIMEOUT, stop);
             if (horizon.isEmpty()) {
                 return Optional.empty();
             }
             if (dryRun) {
-                return Optional.of(rows.count(connection, age, horizon.get(), sleeper));
+                return Optional.of(rows.count(connection, age, horizon.get(), stop));
             }
             long deleted = purgeLock
                     .withLock(
                             connection,
                             lockTimeout,
-                            sleeper,
-                            () -> rows.delete(connection, age, horizon.get(), Set.of(), sleeper))
+                            stop,
+                            () -> rows.delete(connection, age, horizon.get(), Set.of(), stop))
                     .orElseThrow(() -> new OperationFailedException(
                             "upkeep or another purge is deleting rows: nothing was deleted, try again later"));
             LOG.warn("Purged finished commands: rows={}", deleted);

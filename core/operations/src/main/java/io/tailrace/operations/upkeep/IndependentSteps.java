@@ -1,6 +1,6 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.operations.StoppableSleep;
+import io.tailrace.contract.StopSignal;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -12,17 +12,17 @@ final class IndependentSteps {
         void run() throws SQLException;
     }
 
-    private final StoppableSleep sleeper;
+    private final StopSignal stop;
     private @Nullable Exception firstFailure;
 
-    IndependentSteps(StoppableSleep sleeper) {
-        this.sleeper = sleeper;
+    IndependentSteps(StopSignal stop) {
+        this.stop = stop;
     }
 
     /** Runs the step, unless shutdown has begun. */
     void run(Step step) {
         try {
-            if (sleeper.sleep(Duration.ZERO)) {
+            if (stop.sleep(Duration.ZERO)) {
                 step.run();
             }
         } catch (SQLException | RuntimeException e) {

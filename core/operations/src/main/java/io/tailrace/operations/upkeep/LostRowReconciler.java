@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.progress.ConsumerLagCheck;
 import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.operations.progress.InFlightRows;
@@ -56,15 +56,15 @@ final class LostRowReconciler {
     }
 
     /** Runs one pass. Kafka is queried only if rows are overdue. */
-    void runPass(Connection connection, StoppableSleep sleeper) throws SQLException {
-        OverdueCounts counts = rows.count(connection, overdue, InFlightRows.NONE, sleeper);
+    void runPass(Connection connection, StopSignal stop) throws SQLException {
+        OverdueCounts counts = rows.count(connection, overdue, InFlightRows.NONE, stop);
         if (counts.rows() == 0) {
             metrics.recordOverdue(channel, counts, false);
             logLagChange("");
             return;
         }
-        ConsumerLagCheck.LagResult lagResult = checkLag(connection, sleeper);
-        if (!sleeper.sleep(Duration.ZERO)) {
+        ConsumerLagCheck.LagResult lagResult = checkLag(connection, stop);
+        if (!stop.sleep(Duration.ZERO)) {
             return; // Shutdown ended the wait; do not report that as lag.
         }
         if (lagResult.lag().isPresent()) {
@@ -73,7 +73,7 @@ final class LostRowReconciler {
             return;
         }
         InFlightRows inFlight = lagResult.inFlight();
-        OverdueCounts lost = inFlight.isEmpty() ? counts : rows.count(connection, overdue, inFlight, sleeper);
+        OverdueCounts lost = inFlight.isEmpty() ? counts : rows.count(connection, overdue, inFlight, stop);
         if (lost.rows() == 0) {
             metrics.recordOverdue(channel, counts, true);
             logLagChange("the executor is still working on all overdue rows");
@@ -81,11 +81,11 @@ final class LostRowReconciler {
         }
         metrics.recordOverdue(channel, lost, false);
         logLagChange("");
-        redispatch(connection, inFlight, sleeper);
+        redispatch(connection, inFlight, stop);
     }
 
-    private void redispatch(Connection connection, InFlightRows inFlight, StoppableSleep sleeper) throws SQLException {
-        OverdueCounts dispatched = rows.redispatch(connection, overdue, inFlight, sleeper);
+    private void redispatch(Connection connection, InFlightRows inFlight, StopSignal stop) throws SQLException {
+        OverdueCounts dispatched = rows.redispatch(connection, overdue, inFlight, stop);
         metrics.recordDispatched(dispatched);
         if (dispatched.rows() > 0) {
             LOG.warn(
@@ -102,11 +102,9 @@ final class LostRowReconciler {
      * Checks for lag as of half the overdue threshold ago. The other half allows for clock skew and transit time, so
      * that a row in a busy pipeline does not count as lost.
      */
-    private ConsumerLagCheck.LagResult checkLag(Connection connection, StoppableSleep sleeper) throws SQLException {
+    private ConsumerLagCheck.LagResult checkLag(Connection connection, StopSignal stop) throws SQLException {
         if (engine.isPresent()
-                && engine.get()
-                        .awaitConfirmed(connection, ENGINE_TIMEOUT, sleeper)
-                        .isEmpty()) {
+                && engine.get().awaitConfirmed(connection, ENGINE_TIMEOUT, stop).isEmpty()) {
             return ConsumerLagCheck.LagResult.lagging("the engine has not confirmed the current WAL position");
         }
         return lagCheck.check(clock.millis() - overdue.toMillis() / 2);

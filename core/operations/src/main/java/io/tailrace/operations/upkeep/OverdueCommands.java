@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.DueOrder;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
@@ -66,13 +66,12 @@ public final class OverdueCommands extends OverdueTable {
     }
 
     @Override
-    public OverdueCounts redispatch(
-            Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper)
+    public OverdueCounts redispatch(Connection connection, Duration overdue, InFlightRows inFlight, StopSignal stop)
             throws SQLException {
-        List<Candidate> found = find(connection, overdue, inFlight, sleeper);
+        List<Candidate> found = find(connection, overdue, inFlight, stop);
         OverdueCounts dispatched = OverdueCounts.NONE;
         for (int from = 0;
-                from < found.size() && sleeper.sleep(StoppableSleep.STATEMENT_DELAY);
+                from < found.size() && stop.sleep(TableScanner.STATEMENT_DELAY);
                 from += TableScanner.MAX_ROWS) {
             dispatched = dispatched.plus(send(
                     connection, found.subList(from, Math.min(found.size(), from + TableScanner.MAX_ROWS))));
@@ -81,10 +80,10 @@ public final class OverdueCommands extends OverdueTable {
     }
 
     /** Returns the commands in due order, because the send order assigns the places of commands that have none. */
-    private List<Candidate> find(Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper)
+    private List<Candidate> find(Connection connection, Duration overdue, InFlightRows inFlight, StopSignal stop)
             throws SQLException {
         PriorityQueue<Candidate> earliest = new PriorityQueue<>(DUE_ORDER.reversed());
-        TableScanner.scan(connection, table, sleeper, range -> {
+        TableScanner.scan(connection, table, stop, range -> {
             Object[] parameters = parameters(connection, range, overdue, inFlight);
             earliest.addAll(Sql.list(connection, FIND + fromClause(range), OverdueCommands::mapCandidate, parameters));
             while (earliest.size() > MAX_ROWS) {

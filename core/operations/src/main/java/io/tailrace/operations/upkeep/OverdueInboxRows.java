@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.operations.subscription.InboxEventLoader;
 import io.tailrace.operations.subscription.InboxRow;
@@ -56,13 +56,12 @@ public final class OverdueInboxRows extends OverdueTable {
     }
 
     @Override
-    public OverdueCounts redispatch(
-            Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper)
+    public OverdueCounts redispatch(Connection connection, Duration overdue, InFlightRows inFlight, StopSignal stop)
             throws SQLException {
         List<OverdueCounts> sent = new ArrayList<>();
         try (InboxEventLoader events = new InboxEventLoader(config);
                 RedeliveryWriter writer = new RedeliveryWriter(config, subscription)) {
-            TableScanner.scan(connection, table, sleeper, range -> {
+            TableScanner.scan(connection, table, stop, range -> {
                 Object[] parameters = parameters(connection, range, overdue, inFlight);
                 List<Candidate> found = Sql.list(
                         connection,

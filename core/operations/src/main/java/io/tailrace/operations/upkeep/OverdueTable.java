@@ -1,6 +1,6 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.operations.StoppableSleep;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
@@ -83,10 +83,10 @@ public abstract class OverdueTable {
     }
 
     /** Counts the rows that are overdue by at least the given time, except those that executors are working on. */
-    public OverdueCounts count(Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper)
+    public OverdueCounts count(Connection connection, Duration overdue, InFlightRows inFlight, StopSignal stop)
             throws SQLException {
         List<OverdueCounts> counts = new ArrayList<>();
-        TableScanner.scan(connection, table, sleeper, range -> {
+        TableScanner.scan(connection, table, stop, range -> {
             counts.add(Sql.one(
                     connection,
                     fragments.expand(COUNT) + fromClause(range),
@@ -99,7 +99,7 @@ public abstract class OverdueTable {
 
     /** Dispatches the rows that {@link #count} finds, and returns how many were sent. */
     public abstract OverdueCounts redispatch(
-            Connection connection, Duration overdue, InFlightRows inFlight, StoppableSleep sleeper) throws SQLException;
+            Connection connection, Duration overdue, InFlightRows inFlight, StopSignal stop) throws SQLException;
 
     /** Returns the FROM and WHERE clauses that select the overdue rows {@code r} of a page range. */
     String fromClause(TableScanner.PageRange range) {

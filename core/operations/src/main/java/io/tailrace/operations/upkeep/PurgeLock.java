@@ -1,7 +1,7 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.postgres.AdvisoryLocks;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -30,11 +30,11 @@ final class PurgeLock {
      * @param connection in auto-commit mode; the work must use this connection
      * @return empty on timeout or shutdown
      */
-    <T> Optional<T> withLock(Connection connection, Duration timeout, StoppableSleep sleeper, LockedWork<T> work)
+    <T> Optional<T> withLock(Connection connection, Duration timeout, StopSignal stop, LockedWork<T> work)
             throws SQLException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (!AdvisoryLocks.tryLock(connection, name)) {
-            if (System.nanoTime() - deadline > 0 || !sleeper.sleep(RETRY_INTERVAL)) {
+            if (System.nanoTime() - deadline > 0 || !stop.sleep(RETRY_INTERVAL)) {
                 return Optional.empty();
             }
         }

@@ -4,12 +4,12 @@ import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
@@ -65,32 +65,31 @@ final class RetentionJob {
     }
 
     /** Continues with the other channels and tables if one fails, and then throws the first failure. */
-    void runPass(Connection connection, StoppableSleep sleeper) throws SQLException {
-        IndependentSteps steps = new IndependentSteps(sleeper);
+    void runPass(Connection connection, StopSignal stop) throws SQLException {
+        IndependentSteps steps = new IndependentSteps(stop);
         if (!retention.dead().isZero()) {
             steps.run(() -> expire(Topics.EVENTS));
-            steps.run(() -> expireCommands(connection, sleeper));
+            steps.run(() -> expireCommands(connection, stop));
             config.subscriptionNames().forEach(subscription -> steps.run(() -> expire(subscription)));
         }
-        steps.run(() -> purgeFinishedRows(connection, steps, sleeper));
+        steps.run(() -> purgeFinishedRows(connection, steps, stop));
         steps.throwFirstFailure();
     }
 
-    private void expireCommands(Connection connection, StoppableSleep sleeper) throws SQLException {
+    private void expireCommands(Connection connection, StopSignal stop) throws SQLException {
         expire(Topics.COMMANDS);
         // Also cancel dead commands that have no dead letter, for example because the topic was lost.
-        long rows = RowPurger.cancelDeadCommands(connection, tables, retention.dead(), sleeper);
+        long rows = RowPurger.cancelDeadCommands(connection, tables, retention.dead(), stop);
         if (rows > 0) {
             LOG.warn("Dead commands older than retention.dead were cancelled: source={} rows={}", source(), rows);
         }
     }
 
-    private void purgeFinishedRows(Connection connection, IndependentSteps steps, StoppableSleep sleeper)
-            throws SQLException {
+    private void purgeFinishedRows(Connection connection, IndependentSteps steps, StopSignal stop) throws SQLException {
         if (!retention.done().isZero() && !executorsNeedFinishedRows()) {
             Optional<ReadHorizon> horizon =
-                    new EngineProgress(config).awaitConfirmedTwice(connection, ENGINE_TIMEOUT, sleeper);
-            if (!sleeper.sleep(Duration.ZERO)) {
+                    new EngineProgress(config).awaitConfirmedTwice(connection, ENGINE_TIMEOUT, stop);
+            if (!stop.sleep(Duration.ZERO)) {
                 return; // Shutdown ended the wait.
             }
             if (horizon.isEmpty()) {
@@ -100,24 +99,23 @@ final class RetentionJob {
                         source());
                 return;
             }
-            Optional<Boolean> deleted = purgeLock.withLock(connection, LOCK_TIMEOUT, sleeper, () -> {
-                purgeTables(connection, horizon.get(), steps, sleeper);
+            Optional<Boolean> deleted = purgeLock.withLock(connection, LOCK_TIMEOUT, stop, () -> {
+                purgeTables(connection, horizon.get(), steps, stop);
                 return true;
             });
-            if (deleted.isEmpty() && sleeper.sleep(Duration.ZERO)) {
+            if (deleted.isEmpty() && stop.sleep(Duration.ZERO)) {
                 LOG.warn(
                         "Deletion of old finished rows is postponed because"
                                 + " an operator's purge is still running: source={}",
                         source());
             }
         }
-        RowPurger.deleteInsertTimes(connection, tables, sleeper);
+        RowPurger.deleteInsertTimes(connection, tables, stop);
     }
 
-    private void purgeTables(
-            Connection connection, ReadHorizon horizon, IndependentSteps steps, StoppableSleep sleeper) {
+    private void purgeTables(Connection connection, ReadHorizon horizon, IndependentSteps steps, StopSignal stop) {
         RowPurger commands = RowPurger.ofCommands(tables, Optional.empty());
-        steps.run(() -> purge(connection, commands, retention.done(), horizon, Set.of(), sleeper));
+        steps.run(() -> purge(connection, commands, retention.done(), horizon, Set.of(), stop));
         // A failure here must skip both tables: a dead letter that cannot be read may need any of their rows.
         Set<UUID> letters = deadLetterRowIds(config.subscriptionNames());
         letters.addAll(deadLetterRowIds(List.of(Topics.EVENTS)));
@@ -125,9 +123,9 @@ final class RetentionJob {
         if (hasLostDeadLetters()) {
             return;
         }
-        steps.run(() -> purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, sleeper));
+        steps.run(() -> purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, stop));
         RowPurger events = RowPurger.ofEvents(tables, config.subscriptionNames());
-        steps.run(() -> purge(connection, events, retention.done(), horizon, letters, sleeper));
+        steps.run(() -> purge(connection, events, retention.done(), horizon, letters, stop));
     }
 
     /** A recreated topic is empty, although the dead letters that reconcile will restore need their rows. */
@@ -186,9 +184,9 @@ final class RetentionJob {
             Duration age,
             ReadHorizon horizon,
             Set<UUID> idsToKeep,
-            StoppableSleep sleeper)
+            StopSignal stop)
             throws SQLException {
-        long removed = rows.delete(connection, age, horizon, idsToKeep, sleeper);
+        long removed = rows.delete(connection, age, horizon, idsToKeep, stop);
         metrics.recordPurged(rows.table(), removed);
         if (removed > 0) {
             LOG.warn("Purged finished rows: source={} table={} rows={}", source(), rows.table(), removed);

@@ -1,9 +1,9 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
@@ -145,9 +145,8 @@ public final class RowPurger {
     }
 
     /** Deletes the insert times of events that are gone, also of those whose partition was dropped. */
-    public static void deleteInsertTimes(Connection connection, TableNames names, StoppableSleep sleeper)
-            throws SQLException {
-        TableScanner.scan(connection, names.qualified("dated_event"), sleeper, range -> {
+    public static void deleteInsertTimes(Connection connection, TableNames names, StopSignal stop) throws SQLException {
+        TableScanner.scan(connection, names.qualified("dated_event"), stop, range -> {
             String sql = DELETE_INSERT_TIMES.formatted(range.table(), names.qualified(names.outbox()));
             Sql.run(connection, sql, range.after(), range.before());
             return Optional.empty();
@@ -158,10 +157,10 @@ public final class RowPurger {
      * Cancels commands that have been dead for the given time, unless they are locked or stop their key. Returns their
      * number.
      */
-    public static long cancelDeadCommands(Connection connection, TableNames names, Duration age, StoppableSleep sleeper)
+    public static long cancelDeadCommands(Connection connection, TableNames names, Duration age, StopSignal stop)
             throws SQLException {
         AtomicLong rows = new AtomicLong();
-        TableScanner.scan(connection, names.qualified(names.internalCommand()), sleeper, range -> {
+        TableScanner.scan(connection, names.qualified(names.internalCommand()), stop, range -> {
             String sql = CANCEL_DEAD.formatted(range.table(), TableScanner.MAX_ROWS);
             int changed = Sql.run(connection, sql, range.after(), range.before(), age.toMillis());
             rows.addAndGet(changed);
@@ -183,25 +182,23 @@ public final class RowPurger {
      * @param age the minimum age
      * @param horizon only rows committed before this point are deleted
      */
-    public long delete(
-            Connection connection, Duration age, ReadHorizon horizon, Set<UUID> idsToKeep, StoppableSleep sleeper)
+    public long delete(Connection connection, Duration age, ReadHorizon horizon, Set<UUID> idsToKeep, StopSignal stop)
             throws SQLException {
         AtomicLong deleted = new AtomicLong();
-        TableScanner.scan(connection, table, sleeper, range -> {
+        TableScanner.scan(connection, table, stop, range -> {
             List<Candidate> found = find(connection, range, age, horizon);
             List<Candidate> unneeded =
                     found.stream().filter(row -> !idsToKeep.contains(row.id())).toList();
-            deleted.addAndGet(deleteInBatches(connection, range, unneeded, age, horizon, sleeper));
+            deleted.addAndGet(deleteInBatches(connection, range, unneeded, age, horizon, stop));
             return TableScanner.resumeAfter(found, Candidate::ctid);
         });
         return deleted.get();
     }
 
     /** Counts the rows that {@link #delete} would remove. */
-    public long count(Connection connection, Duration age, ReadHorizon horizon, StoppableSleep sleeper)
-            throws SQLException {
+    public long count(Connection connection, Duration age, ReadHorizon horizon, StopSignal stop) throws SQLException {
         AtomicLong counted = new AtomicLong();
-        TableScanner.scan(connection, table, sleeper, range -> {
+        TableScanner.scan(connection, table, stop, range -> {
             List<Candidate> found = find(connection, range, age, horizon);
             counted.addAndGet(found.size());
             return TableScanner.resumeAfter(found, Candidate::ctid);
@@ -216,7 +213,7 @@ public final class RowPurger {
             List<Candidate> found,
             Duration age,
             ReadHorizon horizon,
-            StoppableSleep sleeper)
+            StopSignal stop)
             throws SQLException {
         String sql = DELETE.formatted(range.table(), id, condition, READ_BY_ENGINE);
         int all = found.size();
@@ -237,7 +234,7 @@ public final class RowPurger {
                     throw e;
                 }
                 batchSize = (to - from) / 2;
-                if (!sleeper.sleep(StoppableSleep.STATEMENT_DELAY)) {
+                if (!stop.sleep(TableScanner.STATEMENT_DELAY)) {
                     break;
                 }
             }

@@ -1,9 +1,10 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.operations.StoppableSleep;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -14,6 +15,9 @@ import java.util.function.Function;
  * must recheck rows that they change.
  */
 final class TableScanner {
+
+    /** The delay after each statement of a table scan, which limits the load on the database. */
+    static final Duration STATEMENT_DELAY = Duration.ofMillis(10);
 
     /** Pages per statement: 32 MiB. */
     private static final int MAX_PAGES = 4_096;
@@ -50,13 +54,13 @@ final class TableScanner {
      * @return false if shutdown ended the scan early
      * @throws SQLException if a statement fails; for missing privileges, only after the other partitions were scanned
      */
-    static boolean scan(Connection connection, String table, StoppableSleep sleeper, RangeVisitor visitor)
+    static boolean scan(Connection connection, String table, StopSignal stop, RangeVisitor visitor)
             throws SQLException {
         SQLException privilegeError = null;
         for (Leaf leaf :
                 Sql.list(connection, LEAVES, row -> new Leaf(row.getString(1), row.getLong(2)), table, table)) {
             try {
-                if (!scan(leaf, sleeper, visitor)) {
+                if (!scan(leaf, stop, visitor)) {
                     return false;
                 }
             } catch (SQLException error) {
@@ -77,13 +81,13 @@ final class TableScanner {
         return rows.size() == MAX_ROWS ? Optional.of(ctid.apply(rows.get(MAX_ROWS - 1))) : Optional.empty();
     }
 
-    private static boolean scan(Leaf leaf, StoppableSleep sleeper, RangeVisitor visitor) throws SQLException {
+    private static boolean scan(Leaf leaf, StopSignal stop, RangeVisitor visitor) throws SQLException {
         for (long page = 0; page < leaf.pages(); page += MAX_PAGES) {
             // Tuple numbers start at 1.
             Optional<String> after = Optional.of("(%s,0)".formatted(page));
             while (after.isPresent()) {
                 after = visitor.visit(new PageRange(leaf.table(), after.get(), "(%s,0)".formatted(page + MAX_PAGES)));
-                if (!sleeper.sleep(StoppableSleep.STATEMENT_DELAY)) {
+                if (!stop.sleep(STATEMENT_DELAY)) {
                     return false;
                 }
             }

@@ -3,16 +3,17 @@ package io.tailrace.operations.upkeep;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.contract.Daemons;
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.upkeep.UpkeepMetrics.Job;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -23,9 +24,9 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,14 +57,13 @@ public final class Upkeep implements Part {
     private final UpkeepMetrics metrics;
     private final List<LostRowReconciler> reconcilers = new ArrayList<>();
     private final RetentionJob retention;
-    private final CountDownLatch stopping = new CountDownLatch(1);
-    private final StoppableSleep sleeper = StoppableSleep.stoppedBy(stopping);
-    private final Thread thread;
+    private final BackgroundLoop jobLoop;
+    private final StopSignal stop;
     private final VerifyJob verification;
-    private final Thread verifyThread;
+    private final BackgroundLoop verifyLoop;
 
-    // Accessed only by the upkeep thread.
-    private final Map<Job, Long> dueNanos = new EnumMap<>(Job.class);
+    // After the start, accessed only by the upkeep thread.
+    private final Map<Job, Deadline> due = new EnumMap<>(Job.class);
     private final Set<Job> failing = EnumSet.noneOf(Job.class);
 
     private volatile State state = State.NEW;
@@ -89,9 +89,16 @@ public final class Upkeep implements Part {
             reconcilers.add(new LostRowReconciler(config, subscription, rhythm.overdue(), metrics, clock));
         }
         this.retention = new RetentionJob(config, metrics, clock);
-        this.thread = Daemons.thread("tailrace-upkeep-" + source, this::run);
+        this.jobLoop = BackgroundLoop.paced(
+                        "tailrace-upkeep-" + source, RETRY_DELAY, this::runDueJobs, this::logUnexpected)
+                .whenEnded(this::releaseLock);
+        this.stop = jobLoop.stopSignal();
         this.verification = new VerifyJob(config, config.router().routes(), metrics, clock);
-        this.verifyThread = Daemons.thread("tailrace-verify-" + source, () -> verification.run(() -> active, sleeper));
+        this.verifyLoop = BackgroundLoop.paced(
+                "tailrace-verify-" + source,
+                RETRY_DELAY,
+                () -> verification.runStep(active, stop),
+                this::logUnexpected);
     }
 
     @Override
@@ -105,8 +112,12 @@ public final class Upkeep implements Part {
             throw new IllegalStateException("Upkeep can be started only once; create a new instance");
         }
         state = State.READY;
-        thread.start();
-        verifyThread.start();
+        due.put(Job.RECONCILE, Deadline.after(rhythm.first()));
+        due.put(Job.RETENTION, Deadline.after(rhythm.firstRetention()));
+        jobLoop.startAfter(untilNextJob());
+        if (verification.isEnabled()) {
+            verifyLoop.startAfter(verification.idleDelay());
+        }
     }
 
     @Override
@@ -121,7 +132,8 @@ public final class Upkeep implements Part {
 
     @Override
     public void close() {
-        stopping.countDown();
+        jobLoop.stop();
+        verifyLoop.stop();
         synchronized (this) {
             boolean wasStarted = state == State.READY;
             state = State.STOPPED;
@@ -130,42 +142,37 @@ public final class Upkeep implements Part {
             }
         }
         // A verification changes nothing, so it need not finish.
-        verifyThread.interrupt();
-        try {
-            thread.join(JOIN_TIMEOUT.toMillis());
-            // The thread may be blocked on a server. The next pass of any instance repeats its work.
-            thread.interrupt();
-            thread.join(JOIN_TIMEOUT.toMillis());
-            verifyThread.join(JOIN_TIMEOUT.toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        verifyLoop.stopNow();
+        jobLoop.join(JOIN_TIMEOUT);
+        // The thread may be blocked on a server. The next pass of any instance repeats its work.
+        jobLoop.stopNow();
+        jobLoop.join(JOIN_TIMEOUT);
+        verifyLoop.join(JOIN_TIMEOUT);
     }
 
-    private void run() {
-        long now = System.nanoTime();
-        dueNanos.put(Job.RECONCILE, now + rhythm.first().toNanos());
-        dueNanos.put(Job.RETENTION, now + rhythm.firstRetention().toNanos());
-        try (lock) {
-            while (sleeper.sleep(untilNext())) {
-                for (Job job : Job.values()) {
-                    if (nanosUntilDue(job) <= 0) {
-                        runJob(job);
-                    }
-                }
+    private Duration runDueJobs() {
+        for (Job job : Job.values()) {
+            if (Objects.requireNonNull(due.get(job)).isExpired()) {
+                runJob(job);
             }
-        } finally {
-            active = false;
         }
+        return untilNextJob();
     }
 
-    private long nanosUntilDue(Job job) {
-        return dueNanos.getOrDefault(job, 0L) - System.nanoTime();
+    private Duration untilNextJob() {
+        return due.values().stream()
+                .map(Deadline::remaining)
+                .reduce(Upkeep::min)
+                .orElseThrow();
     }
 
-    private Duration untilNext() {
-        long nanos = Math.min(nanosUntilDue(Job.RECONCILE), nanosUntilDue(Job.RETENTION));
-        return Duration.ofNanos(Math.max(0, nanos)).plusMillis(1);
+    private void releaseLock() {
+        lock.close();
+        active = false;
+    }
+
+    private void logUnexpected(Throwable bug) {
+        LOG.error("Unexpected error in upkeep; it will be retried: source={}", source, bug);
     }
 
     private void runJob(Job job) {
@@ -198,20 +205,20 @@ public final class Upkeep implements Part {
             LOG.error("Unexpected error in upkeep job; it will be retried: source={} job={}", source, job.text(), bug);
             delay = handleFailure(job, delay, bug);
         }
-        dueNanos.put(job, System.nanoTime() + delay.toNanos());
+        due.put(job, Deadline.after(delay));
     }
 
     private void runPass(Job job, Connection session) throws SQLException {
         switch (job) {
             case RECONCILE -> reconcile(session);
-            case RETENTION -> retention.runPass(session, sleeper);
+            case RETENTION -> retention.runPass(session, stop);
         }
     }
 
     /** Checks every channel, even if one fails, and then throws the first failure. */
     private void reconcile(Connection session) throws SQLException {
-        IndependentSteps steps = new IndependentSteps(sleeper);
-        reconcilers.forEach(each -> steps.run(() -> each.runPass(session, sleeper)));
+        IndependentSteps steps = new IndependentSteps(stop);
+        reconcilers.forEach(each -> steps.run(() -> each.runPass(session, stop)));
         steps.throwFirstFailure();
     }
 
@@ -227,7 +234,7 @@ public final class Upkeep implements Part {
             lock.close();
             deactivate();
         }
-        if (failing.add(job) && stopping.getCount() > 0) {
+        if (failing.add(job) && !stop.isStopped()) {
             LOG.warn(
                     "Upkeep job failed and will be retried: source={} job={} {}",
                     source,

@@ -1,9 +1,9 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Finding;
 import io.tailrace.operations.verify.Verdict;
@@ -23,7 +23,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * rows are stored in the operations topic, so that a restart neither skips rows nor ends the alert.
  *
  * <p>It has a thread of its own, because a pass may wait for the engine and must not delay the search for overdue rows.
- * Only {@link #reload} may be called from another thread.
+ * Other threads may only reload the routes and read the schedule.
  */
 final class VerifyJob {
 
@@ -82,28 +81,31 @@ final class VerifyJob {
         routes = changed;
     }
 
-    /** Runs passes until shutdown, which also interrupts the thread. */
-    void run(BooleanSupplier isActive, StoppableSleep sleeper) {
-        Duration every = config.verify().every();
-        Duration idle = every.compareTo(FIRST_DELAY) < 0 ? every : FIRST_DELAY;
-        Duration delay = idle;
-        while (!every.isZero() && sleeper.sleep(delay)) {
-            if (isActive.getAsBoolean()) {
-                tryPass(sleeper);
-                delay = every;
-            } else {
-                metrics.resetVerification();
-                delay = idle;
-            }
-        }
+    boolean isEnabled() {
+        return !config.verify().every().isZero();
     }
 
-    private void tryPass(StoppableSleep sleeper) {
+    /** The delay before the first pass, and between two checks whether this instance runs upkeep. */
+    Duration idleDelay() {
+        return Collections.min(List.of(config.verify().every(), FIRST_DELAY));
+    }
+
+    /** Runs a pass if this instance runs upkeep, and returns the delay until the next call. Shutdown interrupts it. */
+    Duration runStep(boolean isActive, StopSignal stop) {
+        if (!isActive) {
+            metrics.resetVerification();
+            return idleDelay();
+        }
+        tryPass(stop);
+        return config.verify().every();
+    }
+
+    private void tryPass(StopSignal stop) {
         metrics.beginVerification();
         try {
             runPass();
         } catch (RuntimeException | Error e) {
-            if (sleeper.sleep(Duration.ZERO) && begins(Condition.FAILING, true)) {
+            if (!stop.isStopped() && begins(Condition.FAILING, true)) {
                 LOG.warn("Verification failed and will be retried: source={} {}", source, e + KafkaErrors.advice(e));
             }
         }

@@ -3,9 +3,9 @@ package io.tailrace.operations.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
@@ -35,16 +35,19 @@ class EngineProgressTest {
                 Connection connection = DriverManager.getConnection(server.jdbcUrl())) {
             Sql.run(connection, "SELECT pg_create_logical_replication_slot(?, 'pgoutput')", config.slot());
             Sql.run(connection, "CREATE TABLE unconfirmed ()");
-            StoppableSleep advancing = time -> {
-                assertThatCode(() -> {
-                            Sql.run(connection, "INSERT INTO unconfirmed DEFAULT VALUES");
-                            Sql.run(
-                                    connection,
-                                    "SELECT pg_replication_slot_advance(?, pg_current_wal_lsn())",
-                                    config.slot());
-                        })
-                        .doesNotThrowAnyException();
-                return true;
+            StopSignal advancing = new StopSignal() {
+                @Override
+                public boolean sleep(Duration time) {
+                    assertThatCode(() -> {
+                                Sql.run(connection, "INSERT INTO unconfirmed DEFAULT VALUES");
+                                Sql.run(
+                                        connection,
+                                        "SELECT pg_replication_slot_advance(?, pg_current_wal_lsn())",
+                                        config.slot());
+                            })
+                            .doesNotThrowAnyException();
+                    return true;
+                }
             };
             EngineProgress engine = new EngineProgress(config);
 

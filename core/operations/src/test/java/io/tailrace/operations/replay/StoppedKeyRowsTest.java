@@ -2,7 +2,7 @@ package io.tailrace.operations.replay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.operations.StoppableSleep;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.progress.InFlightRows;
@@ -14,7 +14,6 @@ import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 /** Tests how upkeep and cancellation treat dead rows that stop their key. */
@@ -22,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class StoppedKeyRowsTest {
 
     private static final Duration OVERDUE = Duration.ofMinutes(15);
-    private static final StoppableSleep SLEEPER = StoppableSleep.stoppedBy(new CountDownLatch(1));
+    private static final StopSignal NO_STOP = new StopSignal();
 
     @Test
     void rowsOfStoppedKeyAreNeitherOverdueNorExpired(Stack stack) throws Exception {
@@ -44,16 +43,16 @@ class StoppedKeyRowsTest {
         }
         try (Connection connection = stack.connect()) {
             assertThat(new OverdueCommands(tables.config.source().tables())
-                            .count(connection, OVERDUE, InFlightRows.NONE, SLEEPER)
+                            .count(connection, OVERDUE, InFlightRows.NONE, NO_STOP)
                             .pending())
                     .as("only the row whose key is not stopped")
                     .isEqualTo(1);
             assertThat(new OverdueInboxRows(tables.config, "billing")
-                            .count(connection, OVERDUE, InFlightRows.NONE, SLEEPER)
+                            .count(connection, OVERDUE, InFlightRows.NONE, NO_STOP)
                             .pending())
                     .isEqualTo(1);
             assertThat(RowPurger.cancelDeadCommands(
-                            connection, tables.config.source().tables(), Duration.ofDays(30), SLEEPER))
+                            connection, tables.config.source().tables(), Duration.ofDays(30), NO_STOP))
                     .isEqualTo(1);
         }
         assertThat(tables.column(0x11, "status")).isEqualTo("DEAD");

@@ -2,8 +2,8 @@ package io.tailrace.operations.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.schema.Ownership;
@@ -14,7 +14,6 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 @RealParts
@@ -44,12 +43,7 @@ class PublishedPartitionTest {
             connection.createStatement().execute("SET ROLE " + role);
 
             assertThat(RowPurger.ofEvents(TableNames.DEFAULT, List.of())
-                            .delete(
-                                    connection,
-                                    Duration.ofDays(7),
-                                    read,
-                                    Set.of(),
-                                    StoppableSleep.stoppedBy(new CountDownLatch(1))))
+                            .delete(connection, Duration.ofDays(7), read, Set.of(), new StopSignal()))
                     .isOne();
         } finally {
             stack.execute("DROP OWNED BY " + role, "DROP ROLE " + role);

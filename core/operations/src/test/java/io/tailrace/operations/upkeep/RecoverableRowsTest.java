@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
@@ -17,7 +17,6 @@ import java.sql.ResultSet;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class RecoverableRowsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final StoppableSleep SLEEPER = StoppableSleep.stoppedBy(new CountDownLatch(1));
+    private static final StopSignal NO_STOP = new StopSignal();
 
     @Test
     void eventAgeCountsFromInsertTime(Stack stack) throws Exception {
@@ -41,13 +40,13 @@ class RecoverableRowsTest {
             // An open transaction in another database holds back the snapshot's xmin.
             await().atMost(TIMEOUT).untilAsserted(() -> {
                 ReadHorizon read = new EngineProgress(tables.config)
-                        .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
+                        .awaitConfirmed(upkeep, TIMEOUT, NO_STOP)
                         .orElseThrow();
                 RowPurger.ofEvents(TableNames.DEFAULT, List.of())
-                        .delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER);
+                        .delete(upkeep, Duration.ofDays(7), read, Set.of(), NO_STOP);
                 assertThat(tables.rows()).containsExactly(2);
             });
-            RowPurger.deleteInsertTimes(upkeep, TableNames.DEFAULT, SLEEPER);
+            RowPurger.deleteInsertTimes(upkeep, TableNames.DEFAULT, NO_STOP);
             try (ResultSet left = upkeep.createStatement()
                     .executeQuery("SELECT string_agg(id::text, ',') FROM tailrace.dated_event")) {
                 left.next();
@@ -68,9 +67,9 @@ class RecoverableRowsTest {
                 TableFixture.SlotAdvancer engine = tables.startAdvancer()) {
             await().atMost(TIMEOUT).until(() -> {
                 ReadHorizon read = new EngineProgress(tables.config)
-                        .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
+                        .awaitConfirmed(upkeep, TIMEOUT, NO_STOP)
                         .orElseThrow();
-                return events.delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER) > 0;
+                return events.delete(upkeep, Duration.ofDays(7), read, Set.of(), NO_STOP) > 0;
             });
         }
         assertThat(tables.query("SELECT string_agg(id::text, ',') FROM tailrace.outbox"))
@@ -91,9 +90,9 @@ class RecoverableRowsTest {
                 TableFixture.SlotAdvancer ignored = tables.startAdvancer()) {
             await().atMost(TIMEOUT).until(() -> {
                 ReadHorizon read = new EngineProgress(tables.config)
-                        .awaitConfirmed(upkeep, TIMEOUT, SLEEPER)
+                        .awaitConfirmed(upkeep, TIMEOUT, NO_STOP)
                         .orElseThrow();
-                return events.delete(upkeep, Duration.ofDays(7), read, Set.of(), SLEEPER) > 0;
+                return events.delete(upkeep, Duration.ofDays(7), read, Set.of(), NO_STOP) > 0;
             });
         }
         assertThat(tables.query("SELECT string_agg(id::text, ',' ORDER BY id) FROM tailrace.outbox"))
@@ -106,13 +105,17 @@ class RecoverableRowsTest {
         String slot = tables.config.slot();
         stack.execute("SELECT pg_drop_replication_slot('" + slot + "')");
         AtomicBoolean created = new AtomicBoolean();
-        StoppableSleep recovering = time -> {
-            if (created.getAndSet(true)) {
-                return false;
+        StopSignal recovering = new StopSignal() {
+            @Override
+            public boolean sleep(Duration time) {
+                if (created.getAndSet(true)) {
+                    return false;
+                }
+                assertThatCode(() ->
+                                stack.execute("SELECT pg_create_logical_replication_slot('" + slot + "', 'pgoutput')"))
+                        .doesNotThrowAnyException();
+                return true;
             }
-            assertThatCode(() -> stack.execute("SELECT pg_create_logical_replication_slot('" + slot + "', 'pgoutput')"))
-                    .doesNotThrowAnyException();
-            return true;
         };
         try (Connection upkeep = stack.connect()) {
             assertThat(new EngineProgress(tables.config).awaitConfirmedTwice(upkeep, TIMEOUT, recovering))

@@ -2,6 +2,7 @@ package io.tailrace.operations.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.operations.reconcile.Reconciliation;
@@ -32,7 +33,7 @@ class RedispatchOrderTest {
 
         try (Connection connection = stack.connect()) {
             new OverdueCommands(tables.config.source().tables())
-                    .redispatch(connection, Duration.ofMinutes(15), InFlightRows.NONE, time -> true);
+                    .redispatch(connection, Duration.ofMinutes(15), InFlightRows.NONE, new StopSignal());
         }
 
         assertThat(LostRowReconcilerTest.wakes(stack, tables))

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -14,7 +15,6 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.OperationFailedException;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
@@ -35,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,7 +47,7 @@ class RetentionJobTest {
     private static final String DELETE_INSERT_TIMES = "DELETE FROM tailrace.dated_event";
     private static final Duration NEVER = Duration.ofHours(1);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final StoppableSleep SLEEPER = StoppableSleep.stoppedBy(new CountDownLatch(1));
+    private static final StopSignal NO_STOP = new StopSignal();
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
@@ -111,16 +110,19 @@ class RetentionJobTest {
         RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
         Duration week = Duration.ofDays(7);
         List<Integer> left = new ArrayList<>();
-        StoppableSleep twice = time -> {
-            assertThat(time).isEqualTo(Duration.ofMillis(10));
-            left.add(countEvents());
-            return left.size() < 2;
+        StopSignal twice = new StopSignal() {
+            @Override
+            public boolean sleep(Duration time) {
+                assertThat(time).isEqualTo(Duration.ofMillis(10));
+                left.add(countEvents());
+                return left.size() < 2;
+            }
         };
         try (Connection upkeep = stack.connect()) {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
             assertThat(events.delete(upkeep, week, horizon, Set.of(), twice)).isEqualTo(2_000);
             assertThat(left).as("each batch is committed").isEqualTo(List.of(1_500, 500));
-            assertThat(events.delete(upkeep, week, horizon, Set.of(), SLEEPER)).isEqualTo(500);
+            assertThat(events.delete(upkeep, week, horizon, Set.of(), NO_STOP)).isEqualTo(500);
         }
         assertThat(countEvents()).isZero();
     }
@@ -135,7 +137,7 @@ class RetentionJobTest {
         RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
         try (Connection upkeep = stack.connect()) {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
-            assertThat(events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), SLEEPER))
+            assertThat(events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), NO_STOP))
                     .isEqualTo(100);
         }
     }
@@ -155,7 +157,7 @@ class RetentionJobTest {
             assertThat(gauge("overdue.rows")).isZero();
         }
         try (Connection free = stack.connect()) {
-            assertThat(new PurgeLock(TableNames.DEFAULT).withLock(free, TIMEOUT, SLEEPER, () -> true))
+            assertThat(new PurgeLock(TableNames.DEFAULT).withLock(free, TIMEOUT, NO_STOP, () -> true))
                     .isPresent();
         }
     }
@@ -195,7 +197,7 @@ class RetentionJobTest {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
             upkeep.createStatement().execute("SET ROLE " + cleaner);
 
-            assertThatThrownBy(() -> events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), SLEEPER))
+            assertThatThrownBy(() -> events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), NO_STOP))
                     .isInstanceOf(SQLException.class)
                     .hasMessageContaining("GRANT SELECT, UPDATE, DELETE ON parted.part_1 TO");
         }
@@ -223,7 +225,7 @@ class RetentionJobTest {
         try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
                 Connection other = stack.connect();
                 Connection free = stack.connect()) {
-            lock.withLock(other, TIMEOUT, SLEEPER, () -> {
+            lock.withLock(other, TIMEOUT, NO_STOP, () -> {
                 assertThatThrownBy(() -> purge.purge(Optional.empty(), week, false, Duration.ZERO))
                         .isInstanceOf(OperationFailedException.class)
                         .hasMessageContaining("try again later");
@@ -242,7 +244,7 @@ class RetentionJobTest {
                 }
                 return true;
             });
-            assertThat(lock.withLock(free, Duration.ZERO, SLEEPER, () -> true))
+            assertThat(lock.withLock(free, Duration.ZERO, NO_STOP, () -> true))
                     .as("the lock was released")
                     .isPresent();
             assertThat(purge.purge(Optional.empty(), week, false)).contains(1L);
@@ -263,26 +265,26 @@ class RetentionJobTest {
                             + "', 'a.late', now() - interval '9 days')");
             late.createStatement().execute(DELETE_INSERT_TIMES);
             tables.insertEvent(2, "9 days");
-            assertThat(engine.awaitConfirmed(upkeep, Duration.ofMillis(1), SLEEPER))
+            assertThat(engine.awaitConfirmed(upkeep, Duration.ofMillis(1), NO_STOP))
                     .as("the engine has read nothing")
                     .isEmpty();
             ReadHorizon whileItWasOpen = awaitHorizon(engine, upkeep);
             late.commit();
             tables.insertEvent(3, "9 days");
 
-            events.delete(upkeep, week, whileItWasOpen, Set.of(), SLEEPER);
+            events.delete(upkeep, week, whileItWasOpen, Set.of(), NO_STOP);
 
             assertThat(tables.rows()).contains(1, 3);
-            assertThat(events.count(upkeep, week, awaitHorizon(engine, upkeep), SLEEPER))
+            assertThat(events.count(upkeep, week, awaitHorizon(engine, upkeep), NO_STOP))
                     .isEqualTo(tables.rows().size());
-            events.delete(upkeep, week, awaitHorizon(engine, upkeep), Set.of(), SLEEPER);
+            events.delete(upkeep, week, awaitHorizon(engine, upkeep), Set.of(), NO_STOP);
             assertThat(tables.rows()).isEmpty();
         }
     }
 
     private ReadHorizon awaitHorizon(EngineProgress engine, Connection connection) throws Exception {
         try (TableFixture.SlotAdvancer reading = tables.startAdvancer()) {
-            return engine.awaitConfirmed(connection, TIMEOUT, SLEEPER).orElseThrow();
+            return engine.awaitConfirmed(connection, TIMEOUT, NO_STOP).orElseThrow();
         }
     }
 

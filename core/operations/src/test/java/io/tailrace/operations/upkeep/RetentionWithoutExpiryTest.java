@@ -10,11 +10,11 @@ import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetterFixture;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
@@ -25,7 +25,6 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,8 +47,7 @@ class RetentionWithoutExpiryTest {
 
         try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
                 Connection connection = stack.connect()) {
-            new RetentionJob(config, metrics, InstantSource.system())
-                    .runPass(connection, StoppableSleep.stoppedBy(new CountDownLatch(1)));
+            new RetentionJob(config, metrics, InstantSource.system()).runPass(connection, new StopSignal());
         }
 
         assertThat(tables.rows()).containsExactly(2, 3);
@@ -81,8 +79,7 @@ class RetentionWithoutExpiryTest {
 
         try (TableFixture.SlotAdvancer ignored = tables.startAdvancer();
                 Connection connection = stack.connect()) {
-            new RetentionJob(config, metrics, InstantSource.system())
-                    .runPass(connection, StoppableSleep.stoppedBy(new CountDownLatch(1)));
+            new RetentionJob(config, metrics, InstantSource.system()).runPass(connection, new StopSignal());
         }
 
         assertThat(tables.rows()).containsExactly(3);

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetterFixture;
-import io.tailrace.operations.StoppableSleep;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -17,7 +17,6 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -61,8 +60,7 @@ class UpkeepFailureTest {
 
         try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
                 Connection connection = stack.connect()) {
-            assertThatThrownBy(() -> job.runPass(connection, StoppableSleep.stoppedBy(new CountDownLatch(1))))
-                    .hasMessageContaining("shipping.dlq");
+            assertThatThrownBy(() -> job.runPass(connection, new StopSignal())).hasMessageContaining("shipping.dlq");
         }
 
         assertThat(tables.rows()).as("the event may have a dead letter").containsExactly(1);

@@ -1,6 +1,6 @@
 package io.tailrace.runtime.parts;
 
-import io.tailrace.contract.Daemons;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
@@ -13,9 +13,7 @@ import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -46,17 +44,14 @@ public final class ConfigReloader implements AutoCloseable {
     private final ContentReader file;
     private final Function<String, TailraceConfig> parser;
     private final Consumer<RouterConfig> listener;
-    private final Duration pollInterval;
     private final Duration closeTimeout;
-    private final Semaphore reloadRequests = new Semaphore(0);
-    private final Thread thread = Daemons.thread("tailrace-reload", this::run);
+    private final AtomicBoolean isReloadRequested = new AtomicBoolean();
+    private final BackgroundLoop loop;
 
     // Accessed only by the reload thread.
     private TailraceConfig running;
     private String lastRead = "";
     private String lastProcessed = "";
-
-    private final CountDownLatch closed = new CountDownLatch(1);
 
     /** Reads the current content of the file. */
     public interface ContentReader {
@@ -90,47 +85,36 @@ public final class ConfigReloader implements AutoCloseable {
         this.parser = parser;
         this.running = running;
         this.listener = listener;
-        this.pollInterval = pollInterval;
         this.closeTimeout = closeTimeout;
-        thread.start();
+        this.loop = BackgroundLoop.every(
+                "tailrace-reload",
+                pollInterval,
+                this::poll,
+                bug -> LOG.error("Unexpected error while reading the configuration, keeping the current routes", bug));
+        loop.startAfter(pollInterval);
     }
 
     /** Requests a reload even if the file is unchanged, because its placeholders may have new values. Thread-safe. */
     public void requestReload() {
-        reloadRequests.release();
+        isReloadRequested.set(true);
+        loop.wake();
     }
 
     /** Waits briefly for a reload that is under way. */
     @Override
     public void close() {
-        closed.countDown();
-        thread.interrupt();
-        try {
-            thread.join(closeTimeout.toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        loop.stopNow();
+        loop.join(closeTimeout);
     }
 
-    private void run() {
-        while (closed.getCount() > 0) {
-            try {
-                boolean isRequested = reloadRequests.tryAcquire(pollInterval.toMillis(), TimeUnit.MILLISECONDS);
-                reloadRequests.drainPermits();
-                poll(isRequested);
-            } catch (InterruptedException e) {
-                return;
-            }
-        }
-    }
-
-    private void poll(boolean isRequested) throws InterruptedException {
+    private void poll() {
+        boolean isRequested = isReloadRequested.getAndSet(false);
         String text;
         try {
             text = file.read();
             if (isRequested) {
                 lastRead = text;
-                if (closed.await(REREAD_DELAY.toMillis(), TimeUnit.MILLISECONDS)) {
+                if (!loop.stopSignal().sleep(REREAD_DELAY)) {
                     return;
                 }
                 text = file.read();
@@ -146,7 +130,7 @@ public final class ConfigReloader implements AutoCloseable {
         lastRead = text;
         if (!isStable) {
             if (isRequested) {
-                reloadRequests.release();
+                requestReload();
             }
             return;
         }

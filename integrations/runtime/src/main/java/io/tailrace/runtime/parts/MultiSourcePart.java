@@ -1,5 +1,6 @@
 package io.tailrace.runtime.parts;
 
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -15,11 +16,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs one independent engine or executor per source database, and presents them as a single part. An instance that is
@@ -27,6 +28,8 @@ import java.util.stream.Collectors;
  * periodically, so a repair needs no process restart. Thread-safe.
  */
 public final class MultiSourcePart implements Part {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MultiSourcePart.class);
 
     /** Balances the delay after a repair against the load that failed starts put on the servers. */
     private static final Duration RESTART_INTERVAL = Duration.ofSeconds(30);
@@ -37,11 +40,16 @@ public final class MultiSourcePart implements Part {
     private final Map<String, SourceSupervisor> parts;
 
     private final Duration restartInterval;
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final BackgroundLoop restarts;
 
     private MultiSourcePart(String name, Map<String, SourceSupervisor> parts, Duration restartInterval) {
         this.name = name;
         this.parts = parts;
+        this.restarts = BackgroundLoop.every(
+                "tailrace-%s-restart".formatted(name),
+                restartInterval,
+                () -> forEachInParallel(SourceSupervisor::restartIfFailed),
+                bug -> LOG.error("Unexpected error while restarting the {} of a source; retrying", name, bug));
         this.restartInterval = restartInterval;
     }
 
@@ -86,17 +94,7 @@ public final class MultiSourcePart implements Part {
         if (refusals.size() == parts.size()) {
             throw new StartRefused(refusals);
         }
-        Daemons.start("tailrace-%s-again".formatted(name), this::restartLoop);
-    }
-
-    private void restartLoop() {
-        try {
-            while (!closing.await(restartInterval.toNanos(), TimeUnit.NANOSECONDS)) {
-                forEachInParallel(SourceSupervisor::restartIfFailed);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        restarts.startAfter(restartInterval);
     }
 
     /**
@@ -145,7 +143,7 @@ public final class MultiSourcePart implements Part {
     /** Closes all instances in parallel, so that their stop timeouts do not add up. */
     @Override
     public void close() {
-        closing.countDown();
+        restarts.stop();
         forEachInParallel(SourceSupervisor::close);
     }
 

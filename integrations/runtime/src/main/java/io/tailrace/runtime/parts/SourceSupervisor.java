@@ -61,7 +61,7 @@ final class SourceSupervisor {
 
     /**
      * Replaces the part if it has failed. The health reports the old failure until the replacement has started. Does
-     * not throw, because that would end the restart loop of all sources.
+     * not throw.
      */
     void restartIfFailed() {
         Part previous = part();

@@ -148,7 +148,7 @@ class MultiSourcePartTest {
         assertThat(parts.health().state()).isEqualTo(State.FAILED);
         assertThat(Thread.getAllStackTraces().keySet())
                 .extracting(Thread::getName)
-                .doesNotContain("tailrace-engine-again");
+                .doesNotContain("tailrace-engine-restart");
         parts.close();
     }
 

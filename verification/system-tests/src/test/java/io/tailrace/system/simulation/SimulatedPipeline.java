@@ -1,5 +1,6 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
@@ -72,6 +73,13 @@ final class SimulatedPipeline implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(1);
 
     private static final Duration OVERDUE = Duration.ofMinutes(15);
+
+    private static final StopSignal NO_PAUSE = new StopSignal() {
+        @Override
+        public boolean sleep(Duration time) {
+            return true;
+        }
+    };
 
     private static final Topics TOPICS = SimulatedRouter.topics();
 
@@ -352,7 +360,7 @@ final class SimulatedPipeline implements AutoCloseable {
                             database().connectionAt(now()),
                             OVERDUE,
                             executors.get(0).inFlight(),
-                            pause -> true);
+                            NO_PAUSE);
             database().connectionAt(now()).commit();
             captureWal();
         }

@@ -1,6 +1,7 @@
 package io.tailrace.operations.replay.job;
 
-import io.tailrace.broker.client.PeriodicTask;
+import io.tailrace.broker.client.BackgroundTasks;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
@@ -53,7 +54,7 @@ public final class ReplayJobs implements AutoCloseable {
     private final Map<ReplayRun, Thread> runs = new ConcurrentHashMap<>();
     private final Map<String, Integer> takeovers = new ConcurrentHashMap<>();
     private final AtomicBoolean mustWatch = new AtomicBoolean(true);
-    private volatile @Nullable PeriodicTask watcher;
+    private volatile @Nullable BackgroundLoop watcher;
 
     public ReplayJobs(TailraceConfig config, DeadLetterAdmin admin, Clock clock) {
         this.config = config;
@@ -69,7 +70,7 @@ public final class ReplayJobs implements AutoCloseable {
      */
     public synchronized ReplayJobs asServer() {
         if (watcher == null) {
-            watcher = new PeriodicTask("interrupted replays", Duration.ZERO, WATCH_INTERVAL, this::watch);
+            watcher = BackgroundTasks.start("interrupted replays", Duration.ZERO, WATCH_INTERVAL, this::watch);
         }
         return this;
     }
@@ -285,7 +286,7 @@ public final class ReplayJobs implements AutoCloseable {
     /** Leaves the jobs of this process as interrupted. */
     @Override
     public void close() {
-        Optional.ofNullable(watcher).ifPresent(PeriodicTask::close);
+        Optional.ofNullable(watcher).ifPresent(BackgroundLoop::close);
         runs.keySet().forEach(ReplayRun::cancel);
         try {
             awaitIdle(Duration.ofMillis(CLOSE_TIMEOUT_MS));

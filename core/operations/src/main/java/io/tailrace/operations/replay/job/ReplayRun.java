@@ -1,5 +1,6 @@
 package io.tailrace.operations.replay.job;
 
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
@@ -25,8 +26,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
@@ -52,7 +51,7 @@ final class ReplayRun {
     private final ReplayStore.Writer writer;
     private final ReplayEvidence evidence;
     private final Clock clock;
-    private final CountDownLatch cancelled = new CountDownLatch(1);
+    private final StopSignal cancelled = new StopSignal();
 
     private ReplayJob job;
     private ReplayStep step;
@@ -84,7 +83,7 @@ final class ReplayRun {
 
     /** Ends the run after its current call. Thread-safe. */
     void cancel() {
-        cancelled.countDown();
+        cancelled.stop();
     }
 
     /** Returns the job as it ended; empty if that could not be stored. */
@@ -135,7 +134,7 @@ final class ReplayRun {
         State state = watch();
         proven = 0;
         while (state == State.RUNNING && !rest.isEmpty()) {
-            if (cancelled.getCount() == 0) {
+            if (cancelled.isStopped()) {
                 return State.INTERRUPTED;
             }
             List<DeadLetter> letters = nextStep(rest);
@@ -228,7 +227,7 @@ final class ReplayRun {
             if (open.isEmpty() || report.completion() == Completion.COMPLETE) {
                 return results;
             }
-            if (cancelled.await(attempt, TimeUnit.SECONDS)) {
+            if (cancelled.isStoppedWithin(Duration.ofSeconds(attempt))) {
                 throw new InterruptedException();
             }
             save(State.RUNNING, "");
@@ -240,7 +239,7 @@ final class ReplayRun {
     /** Waits without a time limit for the step's results. Returns RUNNING if the next step may follow. */
     private State watch() throws InterruptedException {
         for (long delayMs = MIN_POLL_MS; !step.rows().isEmpty(); delayMs = Math.min(MAX_POLL_MS, delayMs * 3 / 2)) {
-            if (cancelled.await(delayMs, TimeUnit.MILLISECONDS)) {
+            if (cancelled.isStoppedWithin(Duration.ofMillis(delayMs))) {
                 return State.INTERRUPTED;
             }
             int cameBack = job.progress().cameBack();
