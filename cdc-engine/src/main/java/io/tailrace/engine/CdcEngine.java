@@ -2,6 +2,7 @@ package io.tailrace.engine;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
@@ -181,8 +182,7 @@ public final class CdcEngine implements Part {
     }
 
     private void awaitStop() throws InterruptedException {
-        long deadline = System.nanoTime()
-                + config.engine().stopTimeout().plus(STOP_MARGIN).toNanos();
+        Deadline deadline = Deadline.after(config.engine().stopTimeout().plus(STOP_MARGIN));
         do {
             // Aborts calls that an outage blocks. Repeated, because a call may swallow an interrupt.
             synchronized (interruptLock) {
@@ -192,7 +192,7 @@ public final class CdcEngine implements Part {
                 }
             }
             supervisor.join(STOP_POLL_INTERVAL.toMillis());
-        } while (supervisor.isAlive() && System.nanoTime() - deadline < 0);
+        } while (supervisor.isAlive() && !deadline.isExpired());
         EngineRun run = currentRun;
         if (supervisor.isAlive() && run != null && run.mayHoldSlot()) {
             haltNow("the engine");

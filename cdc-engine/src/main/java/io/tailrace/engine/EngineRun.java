@@ -1,6 +1,7 @@
 package io.tailrace.engine;
 
 import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.StartupTimer.StartupStep;
@@ -189,7 +190,7 @@ final class EngineRun {
      * @return whether the slot has been released
      */
     boolean stop(Duration timeout) throws InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
+        Deadline deadline = Deadline.after(timeout);
         boolean stopped = true;
         if (topicWatch != null) {
             topicWatch.stopNow();
@@ -203,7 +204,7 @@ final class EngineRun {
                 closeProducer();
             }
             if (stream != null) {
-                stopped = stream.stop(Duration.ofNanos(Math.max(1, deadline - System.nanoTime())));
+                stopped = stream.stop(deadline.remaining());
             }
         } finally {
             closeProducer();

@@ -2,6 +2,7 @@ package io.tailrace.engine;
 
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -42,7 +43,7 @@ final class StandbyCheck {
     private final Optional<ExternalProducer> external;
 
     private volatile boolean passed;
-    private volatile long nextCheckNanos = System.nanoTime();
+    private volatile Deadline nextCheck = Deadline.after(Duration.ZERO);
     private @Nullable CompletableFuture<String> running;
 
     StandbyCheck(TailraceConfig config, SourceDatabase source, Optional<ExternalProducer> external) {
@@ -63,7 +64,7 @@ final class StandbyCheck {
             running = null;
             return Optional.of(last.join());
         }
-        if (last == null && !passed && System.nanoTime() - nextCheckNanos >= 0) {
+        if (last == null && !passed && nextCheck.isExpired()) {
             running = CompletableFuture.supplyAsync(
                     this::check, task -> Daemons.start("tailrace-standby-check-" + config.slot(), task));
         }
@@ -98,7 +99,7 @@ final class StandbyCheck {
     }
 
     private String recordFailure(String text) {
-        nextCheckNanos = System.nanoTime() + RETRY_INTERVAL.toNanos();
+        nextCheck = Deadline.after(RETRY_INTERVAL);
         return ErrorDetails.truncate(text, MAX_MESSAGE_BYTES);
     }
 }

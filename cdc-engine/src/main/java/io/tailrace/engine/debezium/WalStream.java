@@ -5,6 +5,7 @@ import io.debezium.engine.DebeziumEngine;
 import io.debezium.engine.RecordChangeEvent;
 import io.debezium.engine.format.ChangeEventFormat;
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Deadline;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.CapturedTable;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -82,7 +82,7 @@ public final class WalStream {
      * @return false if some of its threads are still blocked
      */
     public boolean stop(Duration timeout) throws InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
+        Deadline deadline = Deadline.after(timeout);
         // Debezium's close() may block beyond the timeout, so it runs on a separate thread.
         Thread closer = Daemons.start(thread.getName() + "-stop", () -> close(deadline));
         closer.join(Math.max(1, timeout.toMillis() / 2));
@@ -141,8 +141,8 @@ public final class WalStream {
         }
     }
 
-    private void close(long deadline) {
-        while (thread.isAlive() && System.nanoTime() - deadline < 0) {
+    private void close(Deadline deadline) {
+        while (thread.isAlive() && !deadline.isExpired()) {
             try {
                 run.stopReading();
                 debezium.close();
@@ -158,7 +158,7 @@ public final class WalStream {
         }
     }
 
-    private static long millisUntil(long deadline) {
-        return Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime()));
+    private static long millisUntil(Deadline deadline) {
+        return Math.max(1, deadline.remaining().toMillis());
     }
 }

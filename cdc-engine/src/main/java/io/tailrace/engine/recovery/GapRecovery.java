@@ -1,5 +1,6 @@
 package io.tailrace.engine.recovery;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -358,14 +359,14 @@ public final class GapRecovery {
     }
 
     private SlotLease acquireLease() throws SQLException {
-        long deadline = System.nanoTime() + LEASE_TIMEOUT.toNanos();
+        Deadline deadline = Deadline.after(LEASE_TIMEOUT);
         try (SlotLease.Candidate candidate = new SlotLease.Candidate(connections, config.slot())) {
             while (true) {
                 Optional<SlotLease> lease = candidate.tryAcquire();
                 if (lease.isPresent()) {
                     return lease.get();
                 }
-                if (System.nanoTime() - deadline > 0) {
+                if (deadline.isExpired()) {
                     throw new StartRefused(
                             "An engine runs for slot %s (%s). Stop all engines of this slot, including standbys, which would take over"
                                     .formatted(

@@ -1,6 +1,7 @@
 package io.tailrace.cli.movein;
 
 import io.tailrace.cli.output.VerbFailedException;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
@@ -291,7 +292,7 @@ public final class ChangeOver {
     }
 
     private void awaitConnector(String lsn, Duration timeout, String consequence) throws SQLException {
-        long start = System.nanoTime();
+        Deadline deadline = Deadline.after(timeout);
         StopSignal pause = new StopSignal();
         while (!Sql.isTrue(
                 connection,
@@ -299,7 +300,7 @@ public final class ChangeOver {
                 lsn,
                 connector.slot())) {
             writeMessage();
-            if (System.nanoTime() - start > timeout.toNanos() || !pause.sleep(POLL_INTERVAL)) {
+            if (deadline.isExpired() || !pause.sleep(POLL_INTERVAL)) {
                 throw new VerbFailedException(
                         "Slot %s has not confirmed position %s. Check that the connector runs, then repeat the command. %s."
                                 .formatted(connector.slot(), lsn, consequence));

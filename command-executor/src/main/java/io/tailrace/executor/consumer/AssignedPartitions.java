@@ -1,6 +1,7 @@
 package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.contract.Deadline;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.KeyedWorkerPool;
 import io.tailrace.executor.queue.OffsetTracker;
@@ -168,8 +169,8 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
     /** Releases all partitions with a final commit. May poll, so it must not be called from a consumer callback. */
     void releaseAll() {
         Map<TopicPartition, OffsetAndMetadata> finalOffsets = deactivate(Set.copyOf(active.keySet()));
-        long deadline = System.nanoTime() + ExecutorConsumer.KAFKA_CALL_TIMEOUT.toNanos();
-        while (!finalOffsets.isEmpty() && !tryFinalCommit(finalOffsets, System.nanoTime() - deadline < 0)) {
+        Deadline deadline = Deadline.after(ExecutorConsumer.KAFKA_CALL_TIMEOUT);
+        while (!finalOffsets.isEmpty() && !tryFinalCommit(finalOffsets, !deadline.isExpired())) {
             // After a rebalance, commit only the partitions that are still assigned.
             finalOffsets.keySet().retainAll(consumer.assignment());
         }

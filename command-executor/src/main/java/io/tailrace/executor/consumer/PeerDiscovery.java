@@ -4,6 +4,7 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.retry.ErrorDetails;
@@ -71,7 +72,7 @@ public final class PeerDiscovery {
     /** Guarded by this, as is its expiry. */
     private Optional<Map<String, List<TopicPartition>>> cached = Optional.empty();
 
-    private long expiresNanos = System.nanoTime();
+    private Deadline expiry = Deadline.after(Duration.ZERO);
 
     public PeerDiscovery(TailraceConfig config, Handlers handlers, ExecutorMetrics metrics) {
         this.config = config;
@@ -137,7 +138,7 @@ public final class PeerDiscovery {
 
     /** Returns the partitions by digest, or empty if Kafka does not respond. */
     private synchronized Optional<Map<String, List<TopicPartition>>> refreshIfExpired() {
-        if (System.nanoTime() - expiresNanos >= 0) {
+        if (expiry.isExpired()) {
             try (Admin admin = KafkaClients.admin(config.kafka())) {
                 cached = Optional.of(describe(admin));
                 handlerSetCount = Math.max(1, cached.get().size());
@@ -145,7 +146,7 @@ public final class PeerDiscovery {
                 LOG.debug("Failed to discover the handlers of other executors; will retry", e);
                 cached = Optional.empty();
             }
-            expiresNanos = System.nanoTime() + CACHE_TTL.toNanos();
+            expiry = Deadline.after(CACHE_TTL);
         }
         return cached;
     }

@@ -1,6 +1,7 @@
 package io.tailrace.executor.queue;
 
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Deadline;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -179,9 +180,9 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     /** Waits for the workers to exit after {@link #stop}. Returns false if rows are still running at the timeout. */
     public boolean awaitIdle(Duration timeout) throws InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
+        Deadline deadline = Deadline.after(timeout);
         for (Thread worker : workers) {
-            TimeUnit.NANOSECONDS.timedJoin(worker, deadline - System.nanoTime());
+            TimeUnit.NANOSECONDS.timedJoin(worker, deadline.remainingNanos());
         }
         return busyWorkers() == 0;
     }

@@ -1,6 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
@@ -27,11 +28,7 @@ public final class ConsoleConnections implements AutoCloseable {
     private final ScheduledExecutorService timer = Daemons.timer("tailrace-console-connections", 1);
     private final Map<String, Session> idle = new HashMap<>();
 
-    private record Session(Connection connection, long expiryNanos) {
-
-        long nanosLeft() {
-            return expiryNanos - System.nanoTime();
-        }
+    private record Session(Connection connection, Deadline expiry) {
 
         void close() {
             try {
@@ -71,7 +68,7 @@ public final class ConsoleConnections implements AutoCloseable {
         }
         kept.ifPresent(Session::close);
         Connection connection = Sessions.of(source, SessionPurpose.CONSOLE).open();
-        return new Session(connection, System.nanoTime() + LIFETIME.toNanos());
+        return new Session(connection, Deadline.after(LIFETIME));
     }
 
     private synchronized Optional<Session> take(String source) {
@@ -79,10 +76,11 @@ public final class ConsoleConnections implements AutoCloseable {
     }
 
     private synchronized boolean keep(String source, Session session) {
-        if (timer.isShutdown() || session.nanosLeft() <= 0 || idle.putIfAbsent(source, session) != null) {
+        if (timer.isShutdown() || session.expiry().isExpired() || idle.putIfAbsent(source, session) != null) {
             return false;
         }
-        var unused = timer.schedule(() -> expire(source, session), session.nanosLeft(), TimeUnit.NANOSECONDS);
+        var unused =
+                timer.schedule(() -> expire(source, session), session.expiry().remainingNanos(), TimeUnit.NANOSECONDS);
         return true;
     }
 

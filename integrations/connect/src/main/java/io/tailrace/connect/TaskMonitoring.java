@@ -1,5 +1,6 @@
 package io.tailrace.connect;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.HttpConfig;
@@ -24,7 +25,7 @@ final class TaskMonitoring implements AutoCloseable {
     private final HttpConfig config;
     private final Supplier<String> metrics;
     private final Part engine;
-    private long nextAttemptNanos = System.nanoTime();
+    private Deadline nextAttempt = Deadline.after(Duration.ZERO);
     private @Nullable MonitoringServer server;
 
     TaskMonitoring(HttpConfig config, Supplier<String> metrics, Part engine) {
@@ -34,13 +35,13 @@ final class TaskMonitoring implements AutoCloseable {
     }
 
     void ensureListening() {
-        if (server != null || System.nanoTime() - nextAttemptNanos < 0) {
+        if (server != null || !nextAttempt.isExpired()) {
             return;
         }
         try {
             server = MonitoringServer.start(config, metrics, () -> List.of(engine));
         } catch (StartRefused busy) {
-            nextAttemptNanos = System.nanoTime() + RETRY_INTERVAL.toNanos();
+            nextAttempt = Deadline.after(RETRY_INTERVAL);
             LOG.warn(
                     "The HTTP port cannot be opened. Capture continues without metrics, and tries the port again: {}",
                     busy.getMessage());

@@ -1,5 +1,6 @@
 package io.tailrace.broker.client;
 
+import io.tailrace.contract.Deadline;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -26,13 +27,13 @@ public final class MetadataLag {
      * @throws KafkaException any other failure, or the denial if it lasts
      */
     public static <T> T outlast(Supplier<T> step) {
-        long deadline = System.nanoTime() + MAX_LAG.toNanos();
+        Deadline deadline = Deadline.after(MAX_LAG);
         while (true) {
             try {
                 return step.get();
             } catch (KafkaException e) {
                 if (!FailureKinds.hasCause(e, UnknownTopicOrPartitionException.class)
-                        || System.nanoTime() - deadline > 0
+                        || deadline.isExpired()
                         || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }

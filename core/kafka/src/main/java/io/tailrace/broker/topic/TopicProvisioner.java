@@ -3,6 +3,7 @@ package io.tailrace.broker.topic;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -226,13 +227,13 @@ public final class TopicProvisioner {
     }
 
     private static <T> Map<String, T> awaitAll(List<String> names, Supplier<Map<String, T>> lookUp) {
-        long deadline = System.nanoTime() + PROPAGATION_TIMEOUT.toNanos();
+        Deadline deadline = Deadline.after(PROPAGATION_TIMEOUT);
         while (true) {
             Map<String, T> found = lookUp.get();
             if (found.keySet().containsAll(names)) {
                 return found;
             }
-            if (System.nanoTime() - deadline > 0) {
+            if (deadline.isExpired()) {
                 throw new TimeoutException("topics are still unknown " + PROPAGATION_TIMEOUT.toSeconds()
                         + " s after they were created: "
                         + names.stream()

@@ -1,5 +1,6 @@
 package io.tailrace.operations.progress;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.Sql;
@@ -49,10 +50,9 @@ public final class EngineProgress {
             throws SQLException {
         record WalSnapshot(long xmin, String lsn) {}
         WalSnapshot now = Sql.one(connection, SELECT_HORIZON, row -> new WalSnapshot(row.getLong(1), row.getString(2)));
-        long deadline = System.nanoTime()
-                + StandbyNames.slotTimeout(connection, config, timeout).toNanos();
+        Deadline deadline = Deadline.after(StandbyNames.slotTimeout(connection, config, timeout));
         while (!Sql.isTrue(connection, CONFIRMED, now.lsn(), config.slot())) {
-            if (System.nanoTime() - deadline > 0 || !stop.sleep(POLL_INTERVAL)) {
+            if (deadline.isExpired() || !stop.sleep(POLL_INTERVAL)) {
                 return Optional.empty();
             }
         }

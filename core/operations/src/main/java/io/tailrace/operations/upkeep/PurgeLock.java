@@ -1,5 +1,6 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.AdvisoryLocks;
@@ -32,9 +33,9 @@ final class PurgeLock {
      */
     <T> Optional<T> withLock(Connection connection, Duration timeout, StopSignal stop, LockedWork<T> work)
             throws SQLException {
-        long deadline = System.nanoTime() + timeout.toNanos();
+        Deadline deadline = Deadline.after(timeout);
         while (!AdvisoryLocks.tryLock(connection, name)) {
-            if (System.nanoTime() - deadline > 0 || !stop.sleep(RETRY_INTERVAL)) {
+            if (deadline.isExpired() || !stop.sleep(RETRY_INTERVAL)) {
                 return Optional.empty();
             }
         }

@@ -1,5 +1,6 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
@@ -246,7 +247,7 @@ final class Tables {
     boolean awaitEngine(Duration timeout, BooleanSupplier isRefused) throws SQLException {
         String lsn = query("SELECT pg_current_wal_insert_lsn()::text", row -> row.getString(1))
                 .get(0);
-        long deadline = System.nanoTime() + timeout.toNanos();
+        Deadline deadline = Deadline.after(timeout);
         while (true) {
             Optional<Slot> slot = query(
                             "SELECT confirmed_flush_lsn >= ?::pg_lsn, active FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
@@ -258,9 +259,9 @@ final class Tables {
             if (slot.filter(Slot::hasPassed).isPresent()) {
                 return true;
             }
-            Duration left = Duration.ofNanos(deadline - System.nanoTime());
+            Duration left = deadline.remaining();
             boolean isStopped = slot.filter(Slot::isActive).isEmpty() && isRefused.getAsBoolean();
-            if (isStopped || slot.isEmpty() || left.isNegative()) {
+            if (isStopped || slot.isEmpty() || left.isZero()) {
                 return false;
             }
             progress.tick(() ->

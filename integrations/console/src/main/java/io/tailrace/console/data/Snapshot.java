@@ -1,5 +1,6 @@
 package io.tailrace.console.data;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.operations.OperationFailedException;
 import java.time.Clock;
 import java.time.Duration;
@@ -79,8 +80,8 @@ public final class Snapshot<T> {
         this.clock = clock;
     }
 
-    /** Starts a read if the result has expired, and waits for it until the {@link System#nanoTime} deadline. */
-    public synchronized State<T> get(long deadlineNanos) {
+    /** Starts a read if the result has expired, and waits for it until the deadline. */
+    public synchronized State<T> get(Deadline deadline) {
         if (!isReading && (state.isLoading() || !clock.instant().isBefore(expiresAt))) {
             long seen = invalidations;
             try {
@@ -91,8 +92,8 @@ public final class Snapshot<T> {
             }
         }
         try {
-            while (isReading && deadlineNanos - System.nanoTime() > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+            while (isReading && !deadline.isExpired()) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadline.remainingNanos());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -18,6 +18,7 @@ import io.tailrace.console.web.Routes;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.command.PauseAdmin;
@@ -128,7 +129,7 @@ public final class FlowPage {
     }
 
     private static <T> Snapshot.State<T> peek(Snapshot<T> snapshot) {
-        return snapshot.get(System.nanoTime());
+        return snapshot.get(Deadline.after(Duration.ZERO));
     }
 
     private static boolean isRecent(KafkaProgress progress, Instant now) {

@@ -4,10 +4,12 @@ import io.tailrace.console.data.Backend;
 import io.tailrace.console.data.Snapshot;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
+import io.tailrace.contract.Deadline;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,7 +28,7 @@ record LetterSelection(
         List<Snapshot<DeadLetterCatalog>> snapshots =
                 query.channels(backend.config()).stream().map(backend::letters).toList();
         // Starts all reads before waiting for the first.
-        snapshots.forEach(snapshot -> snapshot.get(System.nanoTime()));
+        snapshots.forEach(snapshot -> snapshot.get(Deadline.after(Duration.ZERO)));
         List<DeadLetterCatalog> known = snapshots.stream()
                 .flatMap(snapshot -> visit.read(snapshot).stream())
                 .toList();

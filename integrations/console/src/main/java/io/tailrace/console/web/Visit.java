@@ -7,6 +7,7 @@ import static j2html.TagCreator.p;
 import static j2html.TagCreator.text;
 
 import io.tailrace.console.data.Snapshot;
+import io.tailrace.contract.Deadline;
 import j2html.tags.DomContent;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +27,7 @@ public final class Visit {
     /** How long a page waits for all its data together. It then shows what it has. */
     private static final Duration MAX_WAIT = Duration.ofMillis(100);
 
-    private final long deadlineNanos = System.nanoTime() + MAX_WAIT.toNanos();
+    private final Deadline deadline = Deadline.after(MAX_WAIT);
     private final Request request;
     private final boolean readOnly;
     private final Map<String, String> tokens;
@@ -49,14 +50,14 @@ public final class Visit {
 
     /** Returns the last value; empty while there is none. The layout shows its age and any error. */
     public <T> Optional<T> read(Snapshot<T> snapshot) {
-        Snapshot.State<T> state = snapshot.get(deadlineNanos);
+        Snapshot.State<T> state = snapshot.get(deadline);
         states.add(state);
         return state.value();
     }
 
     /** For data that the page can do without: empty after a failed read, and the layout shows neither age nor error. */
     public <T> Optional<T> tryRead(Snapshot<T> snapshot) {
-        Snapshot.State<T> state = snapshot.get(deadlineNanos);
+        Snapshot.State<T> state = snapshot.get(deadline);
         return state.value().filter(any -> state.error().isEmpty());
     }
 

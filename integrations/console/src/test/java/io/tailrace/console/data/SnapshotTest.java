@@ -2,6 +2,7 @@ package io.tailrace.console.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.testkit.MutableClock;
 import java.time.Duration;
@@ -79,7 +80,7 @@ class SnapshotTest {
     }
 
     private Snapshot.State<Integer> look() {
-        return snapshot.get(System.nanoTime());
+        return snapshot.get(Deadline.after(Duration.ZERO));
     }
 
     private Snapshot.State<Integer> lookAfter(int seconds) {
