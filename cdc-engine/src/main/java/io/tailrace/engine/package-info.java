@@ -3,8 +3,8 @@
  * the pipeline.
  *
  * <p>{@link io.tailrace.engine.CdcEngine} acquires the lease ({@code source}) and reads changes with Debezium ({@code
- * wal}). It maps them to raw records ({@code mapping}) and commits them to Kafka together with the new position ({@code
- * publish}). Any failure ends the run, and the next run resumes at the position in Kafka.
+ * debezium}). It maps them to raw records ({@code mapping}) and commits them to Kafka together with the new position
+ * ({@code publish}). Any failure ends the run, and the next run resumes at the position in Kafka.
  */
 @NullMarked
 package io.tailrace.engine;
