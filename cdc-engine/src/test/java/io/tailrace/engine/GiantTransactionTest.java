@@ -3,6 +3,7 @@ package io.tailrace.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.Health;
+import io.tailrace.embedded.harness.TopicScan;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -12,6 +13,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Tag;
@@ -98,18 +100,21 @@ class GiantTransactionTest {
                             .formatted(KEYS)
                     + " FROM generate_series(0, " + (rows - 1) + ") n");
             long startNanos = System.nanoTime();
-            try (StreamingTopicReader reader =
-                    new StreamingTopicReader(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
-                reader.readUntil(stats::add, () -> stats.read > 0, timeout);
+            // Small polls, so that the kill follows the first record closely.
+            try (TopicScan reader = new TopicScan(
+                    stack.bootstrapServers(),
+                    List.of(stack.namespace() + ".raw.events"),
+                    Map.of("max.poll.records", 500))) {
+                reader.readUntil(() -> stats.read > 0, timeout, stats::add);
                 first.kill();
-                reader.readToEnd(stats::add);
+                reader.readToEnd(timeout, stats::add);
                 int readAtKill = stats.read;
                 assertThat(readAtKill).as("killed in the middle").isBetween(1, rows - 1);
                 try (ChildJvm second = EngineProcess.start(stack, heap, maxBatchSize)) {
-                    reader.readUntil(stats::add, () -> stats.seen.cardinality() == rows, timeout);
+                    reader.readUntil(() -> stats.seen.cardinality() == rows, timeout, stats::add);
                     // Any duplicates would arrive before this row.
                     stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('the.end')");
-                    reader.readUntil(stats::add, () -> stats.ended, timeout);
+                    reader.readUntil(() -> stats.ended, timeout, stats::add);
                     assertThat(second.output()).noneMatch(line -> line.contains("OutOfMemory"));
                 }
                 System.out.printf(

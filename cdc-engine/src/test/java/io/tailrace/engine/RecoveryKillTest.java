@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.StartRefused;
+import io.tailrace.embedded.harness.TopicScan;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -142,9 +143,9 @@ class RecoveryKillTest {
                 stack.execute(insert(first, Math.min(first + ROWS_PER_INSERT, rows) - 1, "n"));
             }
             int[] read = {0};
-            try (StreamingTopicReader reader =
-                    new StreamingTopicReader(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
-                reader.readUntil(record -> read[0]++, () -> read[0] >= rows, TIMEOUT);
+            try (TopicScan reader =
+                    new TopicScan(stack.bootstrapServers(), List.of(stack.namespace() + ".raw.events"))) {
+                reader.readUntil(() -> read[0] >= rows, TIMEOUT, record -> read[0]++);
             }
             assertThat(read[0]).isEqualTo(rows);
         }
@@ -153,12 +154,12 @@ class RecoveryKillTest {
     /** Starts an engine and counts all records up to a marker row, which follows any duplicate or late record. */
     private void countRecords(Stack stack) throws SQLException {
         try (ChildJvm engine = EngineProcess.start(stack);
-                StreamingTopicReader reader =
-                        new StreamingTopicReader(stack.bootstrapServers(), stack.namespace() + ".raw.events")) {
+                TopicScan reader =
+                        new TopicScan(stack.bootstrapServers(), List.of(stack.namespace() + ".raw.events"))) {
             engine.awaitLine(EngineProcess.READY, TIMEOUT);
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('the.end')");
-            reader.readUntil(this::add, () -> ended, TIMEOUT);
-            reader.readToEnd(this::add);
+            reader.readUntil(() -> ended, TIMEOUT, this::add);
+            reader.readToEnd(TIMEOUT, this::add);
         }
         assertThat(ended).as("the engine published the marker row").isTrue();
     }

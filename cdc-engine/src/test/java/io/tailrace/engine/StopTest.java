@@ -10,6 +10,7 @@ import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TcpProxy;
+import io.tailrace.testkit.TopicReader;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -166,7 +167,8 @@ class StopTest {
                 assertThat(fixture.gauge("heartbeat.age")).isGreaterThan(4);
                 assertThat(fixture.gauge("slot.unconfirmed")).isPositive();
                 proxy.resume();
-                assertThat(StreamingTopicReader.awaitRows(broker.bootstrapServers(), fixture.topics.rawEvents(), 1))
+                assertThat(TopicReader.on(broker.bootstrapServers())
+                                .countAfter(1, Duration.ofSeconds(90), fixture.topics.rawEvents()))
                         .isEqualTo(1);
                 fixture.awaitState(Health.State.READY);
                 await().atMost(EngineFixture.TIMEOUT).until(() -> fixture.gauge("heartbeat.age") < 5);

@@ -17,6 +17,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -65,7 +66,7 @@ class TableChangesTest {
                                     "SELECT confirmed_flush_lsn >= '%s' FROM pg_replication_slots WHERE database = '%s'"
                                             .formatted(end, stack.database()))
                             .equals("t"));
-            assertThat(StreamingTopicReader.awaitRows(stack.bootstrapServers(), topic, CLEANED_ROWS + 3))
+            assertThat(stack.reader().countAfter(CLEANED_ROWS + 3, Duration.ofSeconds(90), topic))
                     .isEqualTo(CLEANED_ROWS + 3);
             assertThat(stack.reader().read(stack.namespace() + ".raw.commands")).hasSize(50);
             assertThat(engine.output().subList(linesBefore, engine.output().size()))

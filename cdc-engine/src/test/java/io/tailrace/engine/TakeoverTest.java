@@ -71,7 +71,7 @@ class TakeoverTest {
                     assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
                 }
                 stack.execute(insert("after.all", 1));
-                assertThat(StreamingTopicReader.awaitRows(stack.bootstrapServers(), topic, 5_002))
+                assertThat(stack.reader().countAfter(5_002, Duration.ofSeconds(90), topic))
                         .isEqualTo(5_002);
             }
         }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -68,6 +69,19 @@ public final class TopicReader {
     /** Waits for at least {@code count} records and returns all records read. */
     public List<ConsumerRecord<byte[], byte[]>> awaitCount(int count, Duration timeout, String... topics) {
         return await("at least " + count + " records", read -> read.size() >= count, timeout, topics);
+    }
+
+    /**
+     * Waits for {@code expected} records or for the timeout, and returns how many the topic then has. Keeps no record,
+     * so the topic may be larger than the heap.
+     */
+    public int countAfter(int expected, Duration timeout, String topic) {
+        AtomicInteger read = new AtomicInteger();
+        try (TopicScan scan = scan(topic)) {
+            scan.readUntil(() -> read.get() >= expected, timeout, record -> read.incrementAndGet());
+            scan.readToEnd(READ_TIMEOUT, record -> read.incrementAndGet());
+        }
+        return read.get();
     }
 
     /**

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -55,6 +56,14 @@ public final class TopicScan extends KafkaConsumer<byte[], byte[]> {
 
     public ConsumerRecords<byte[], byte[]> poll() {
         return poll(Duration.ofMillis(50));
+    }
+
+    /** Reads until the condition holds. Returns silently after the timeout, so that the caller can say what is missing. */
+    public void readUntil(BooleanSupplier done, Duration timeout, Consumer<ConsumerRecord<byte[], byte[]>> action) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!done.getAsBoolean() && System.nanoTime() - deadline < 0) {
+            poll().forEach(action);
+        }
     }
 
     /** Reads at least up to the current last stable offsets. */

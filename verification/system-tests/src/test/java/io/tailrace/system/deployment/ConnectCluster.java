@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.embedded.LocalPorts;
 import io.tailrace.embedded.harness.JavaProcess;
-import io.tailrace.system.fixture.FreePorts;
 import io.tailrace.system.fixture.RepositoryFiles;
 import io.tailrace.testkit.Stack;
 import java.io.File;
@@ -55,7 +55,7 @@ final class ConnectCluster implements AutoCloseable {
     private final Map<String, JavaProcess> workers = new LinkedHashMap<>();
 
     private final List<JavaProcess> started = new ArrayList<>();
-    private final int metricsPort = FreePorts.next();
+    private final int metricsPort = LocalPorts.findFree();
 
     ConnectCluster(Stack stack, Path directory) throws IOException {
         this.stack = stack;
@@ -75,7 +75,7 @@ final class ConnectCluster implements AutoCloseable {
 
     /** Starts a worker on a new port, without waiting for it. */
     void addWorker() throws IOException {
-        String id = "127.0.0.1:" + FreePorts.next();
+        String id = "127.0.0.1:" + LocalPorts.findFree();
         Properties settings = new Properties();
         RepositoryFiles.properties("connect-config/worker.properties")
                 .forEach((key, value) -> settings.put(key, value.replace("shop.", stack.namespace() + ".")));

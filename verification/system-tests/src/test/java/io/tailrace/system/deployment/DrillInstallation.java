@@ -10,9 +10,9 @@ import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.cli.InProcessCli;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.embedded.LocalPorts;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.system.fixture.ChildPart;
-import io.tailrace.system.fixture.FreePorts;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.testkit.BrokerProcess;
 import io.tailrace.testkit.ChildJvm;
@@ -57,7 +57,7 @@ final class DrillInstallation {
     /** @param opened receives everything that the caller must close, last first, also if the start fails */
     DrillInstallation(Path directory, Deque<AutoCloseable> opened) throws IOException, SQLException {
         this.opened = opened;
-        httpPort = FreePorts.next();
+        httpPort = LocalPorts.findFree();
         configFile = directory.resolve("tailrace.yml");
         brokerData = directory.resolve("kafka");
         prometheus = register(new PrometheusServer(directory.resolve("prometheus"), httpPort));

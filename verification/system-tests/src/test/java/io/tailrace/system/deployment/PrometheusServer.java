@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tailrace.system.fixture.FreePorts;
+import io.tailrace.embedded.LocalPorts;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.File;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class PrometheusServer implements AutoCloseable {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    private final int port = FreePorts.next();
+    private final int port = LocalPorts.findFree();
     private final Process process;
 
     PrometheusServer(Path directory, int targetPort) throws IOException {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.embedded.LocalPorts;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
@@ -16,7 +17,6 @@ import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
-import io.tailrace.system.fixture.FreePorts;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
@@ -91,7 +91,7 @@ class ServerSettingsTest {
     @Tag("ci")
     void everythingExceptEngineWorksThroughPooler(Stack stack, @TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
-        int port = FreePorts.next();
+        int port = LocalPorts.findFree();
         Process pooler = startPgBouncer(stack, directory, port);
         try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             stack.execute("ALTER ROLE " + stack.namespace() + " RESET idle_session_timeout");
@@ -125,7 +125,7 @@ class ServerSettingsTest {
     @SuppressWarnings("ThreeLetterTimeZoneID")
     void connectsThroughPoolerWithZoneThatTheServerDoesNotKnow(Stack stack, @TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
-        int port = FreePorts.next();
+        int port = LocalPorts.findFree();
         Process pooler = startPgBouncer(stack, directory, port);
         try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             TailraceConfig pooled = withPort(pipeline, port).config();

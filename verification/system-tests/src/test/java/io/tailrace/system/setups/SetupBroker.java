@@ -2,7 +2,7 @@ package io.tailrace.system.setups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.system.fixture.FreePorts;
+import io.tailrace.embedded.LocalPorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -68,17 +68,17 @@ final class SetupBroker {
 
     private final ServerSetup setup;
     private final ExternalPrograms programs;
-    private final int port = FreePorts.next();
-    private final int adminPort = FreePorts.next();
+    private final int port = LocalPorts.findFree();
+    private final int adminPort = LocalPorts.findFree();
 
-    SetupBroker(ServerSetup setup, ExternalPrograms programs) throws IOException {
+    SetupBroker(ServerSetup setup, ExternalPrograms programs) {
         this.setup = setup;
         this.programs = programs;
     }
 
     /** Starts the broker and applies the documented ACLs. */
     void start(List<String> jars, Path data) throws Exception {
-        String settings = SETTINGS.formatted(port, adminPort, FreePorts.next(), protocol(), data, LOGIN_MODULE);
+        String settings = SETTINGS.formatted(port, adminPort, LocalPorts.findFree(), protocol(), data, LOGIN_MODULE);
         if (setup.has(SetupTrait.TLS)) {
             Path keys = programs.write(
                     "server.pem",

@@ -1,7 +1,7 @@
 package io.tailrace.system.setups;
 
 import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.system.fixture.FreePorts;
+import io.tailrace.embedded.LocalPorts;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -71,7 +71,7 @@ final class SetupDatabase implements AutoCloseable {
     private final ServerSetup setup;
     private final ExternalPrograms programs;
     private final EmbeddedPostgres server;
-    private final int poolerPort = FreePorts.next();
+    private final int poolerPort = LocalPorts.findFree();
 
     SetupDatabase(ServerSetup setup, ExternalPrograms programs, List<String> jars) throws IOException {
         this.setup = setup;
