@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.system.fixture.RepositoryFiles;
-import io.tailrace.system.setups.DeliveryCounts;
+import io.tailrace.testkit.guarantees.CommitHistory.Findings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -289,17 +289,9 @@ class AlertDrillsTest {
         });
     }
 
-    private static void report(String fault, String outcome, DeliveryCounts counts) {
-        System.out.printf(
-                Locale.ROOT,
-                "Fault %s: %s; %d rows, %d missing, %d doubled, %d out of order%n",
-                fault,
-                outcome,
-                counts.rows(),
-                counts.missing(),
-                counts.duplicates(),
-                counts.outOfOrder());
-        assertThat(counts).matches(DeliveryCounts::isClean);
+    private static void report(String fault, String outcome, Findings found) {
+        System.out.println("Fault " + fault + ": " + outcome + "; " + found.counts());
+        found.assertClean();
     }
 
     private static String find(String pattern, String findings) {

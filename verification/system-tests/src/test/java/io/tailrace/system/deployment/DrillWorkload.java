@@ -6,7 +6,8 @@ import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.TopicScan;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.system.fixture.EffectHandler;
-import io.tailrace.system.setups.DeliveryCounts;
+import io.tailrace.testkit.guarantees.CommitHistory;
+import io.tailrace.testkit.guarantees.CommitHistory.Findings;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -56,7 +57,7 @@ final class DrillWorkload implements AutoCloseable {
     }
 
     /** Stops writing, and waits until every row has arrived or the time is up. */
-    DeliveryCounts finish() throws Exception {
+    Findings finish() throws Exception {
         stopped = true;
         Set<String> committed = writer.get();
         List<String> events = new ArrayList<>();
@@ -69,7 +70,7 @@ final class DrillWorkload implements AutoCloseable {
                         events.add("event " + key + "/" + new String(record.value(), StandardCharsets.UTF_8));
                     }
                 });
-                return count(committed, events).missing() == 0;
+                return count(committed, events).missing().isEmpty();
             };
             // After a timeout, the counts show what is missing.
             var unused = Wait.until(TIMEOUT, 100, hasArrived);
@@ -82,10 +83,10 @@ final class DrillWorkload implements AutoCloseable {
         stopped = true;
     }
 
-    private DeliveryCounts count(Set<String> committed, List<String> events) throws SQLException {
+    private Findings count(Set<String> committed, List<String> events) throws SQLException {
         List<String> arrived = new ArrayList<>(events);
         arrived.addAll(effects());
-        return DeliveryCounts.of(committed, arrived);
+        return CommitHistory.ofNumbered(committed).compare(arrived);
     }
 
     private List<String> effects() throws SQLException {

@@ -9,11 +9,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.Health;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.system.disaster.Shop.Behaviour;
-import io.tailrace.system.setups.DeliveryCounts;
 import io.tailrace.system.setups.PostgresVersions;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
+import io.tailrace.testkit.guarantees.CommitHistory.Findings;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.List;
@@ -71,8 +71,8 @@ class DatabaseLossTest {
             promote(installation, databases, standby).step("Unless the standby was synchronous");
 
             Outcome outcome = finish(installation, "Failover to a synchronous standby");
-            assertThat(outcome.subscription().outOfOrder() + outcome.commands().outOfOrder())
-                    .isZero();
+            assertThat(outcome.subscription().outOfOrder()).isEmpty();
+            assertThat(outcome.commands().outOfOrder()).isEmpty();
             assertThat(outcome.lostRows()).isEmpty();
         }
     }
@@ -302,11 +302,11 @@ class DatabaseLossTest {
         installation.replay("stopped");
 
         Outcome outcome = Outcome.await(title, installation, "sales");
-        assertThat(outcome.destinations())
-                .isEqualTo(new DeliveryCounts(outcome.destinations().rows(), 0, 0, 0));
-        for (DeliveryCounts handled : List.of(outcome.subscription(), outcome.commands())) {
-            assertThat(handled.missing()).as("missing effects").isZero();
-            assertThat(handled.duplicates()).as("doubled effects").isZero();
+        outcome.destinations().assertClean();
+        for (Findings handled : List.of(outcome.subscription(), outcome.commands())) {
+            assertThat(handled.missing()).as("missing effects").isEmpty();
+            assertThat(handled.duplicated()).as("doubled effects").isEmpty();
+            assertThat(handled.unknown()).as("effects without a row").isEmpty();
         }
         assertThat(outcome.openCommands()).isZero();
         assertThat(shop.effects(Shop.COMMANDS)).contains("cancelled/1");

@@ -8,7 +8,6 @@ import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.system.disaster.Shop.Behaviour;
-import io.tailrace.system.setups.DeliveryCounts;
 import io.tailrace.testkit.KafkaServer;
 import java.nio.file.Path;
 import java.util.List;
@@ -160,9 +159,9 @@ class KafkaLossTest {
         }
 
         Outcome outcome = Outcome.await(title, installation, "sales", "stock");
-        for (DeliveryCounts counts : List.of(outcome.destinations(), outcome.subscription(), outcome.commands())) {
-            assertThat(counts).isEqualTo(new DeliveryCounts(counts.rows(), 0, 0, 0));
-        }
+        outcome.destinations().assertClean();
+        outcome.subscription().assertClean();
+        outcome.commands().assertClean();
         assertThat(outcome.openCommands()).isZero();
         for (String channel : Shop.CHANNELS) {
             assertThat(installation.deadLetters(channel)).isEmpty();

@@ -2,23 +2,26 @@ package io.tailrace.system.disaster;
 
 import static io.tailrace.system.disaster.Installation.awaitUntil;
 
-import io.tailrace.system.setups.DeliveryCounts;
 import io.tailrace.testkit.TopicReader;
+import io.tailrace.testkit.guarantees.CommitHistory;
+import io.tailrace.testkit.guarantees.CommitHistory.Findings;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * Compares the tables with what destinations and handlers have received.
+ * Selects the rows that must have arrived after a disaster, and has {@link CommitHistory} compare them with what
+ * destinations and handlers have received.
  *
  * @param lostRows events in the destinations that the outbox lacks
  * @param lostRowsHandled those of them that the subscription has handled in the surviving database
  */
 record Outcome(
-        DeliveryCounts destinations,
-        DeliveryCounts subscription,
-        DeliveryCounts commands,
+        Findings destinations,
+        Findings subscription,
+        Findings commands,
         int openCommands,
         List<String> lostRows,
         List<String> lostRowsHandled) {
@@ -37,16 +40,18 @@ record Outcome(
         }
 
         Outcome outcome = count(installation, contexts);
-        System.out.println(title + "\n  destinations: " + outcome.destinations + "\n  subscription: "
-                + outcome.subscription
-                + "\n  commands:     " + outcome.commands
+        System.out.println(title + "\n  destinations: " + outcome.destinations.counts() + "\n  subscription: "
+                + outcome.subscription.counts()
+                + "\n  commands:     " + outcome.commands.counts()
                 + "\n  open commands: %s; events only in Kafka: %s, of which handled: %s"
                         .formatted(outcome.openCommands, outcome.lostRows.size(), outcome.lostRowsHandled.size()));
         return outcome;
     }
 
     private boolean isComplete() {
-        return destinations.missing() + subscription.missing() + commands.missing() + openCommands == 0;
+        return openCommands == 0
+                && Stream.of(destinations, subscription, commands)
+                        .allMatch(found -> found.missing().isEmpty());
     }
 
     private static Outcome count(Installation installation, String... contexts) throws SQLException {
@@ -60,15 +65,14 @@ record Outcome(
                 .toList();
         List<String> handled = shop.effects(Shop.BILLING);
         Set<String> events = Set.copyOf(shop.rows("outbox", "true"));
+        Set<String> subscribed = Set.copyOf(shop.rows("outbox", "event_name LIKE 'sales.%' AND " + NOT_DISCARDED));
+        Set<String> commands = Set.copyOf(shop.rows("internal_command", "status <> 'CANCELLED'"));
         return new Outcome(
-                DeliveryCounts.of(
-                        events, routed.stream().filter(events::contains).toList()),
-                DeliveryCounts.of(
-                        Set.copyOf(shop.rows("outbox", "event_name LIKE 'sales.%' AND " + NOT_DISCARDED)),
-                        handled.stream().filter(events::contains).toList()),
-                DeliveryCounts.of(
-                        Set.copyOf(shop.rows("internal_command", "status <> 'CANCELLED'")),
-                        shop.effects(Shop.COMMANDS)),
+                CommitHistory.ofNumbered(events)
+                        .compare(routed.stream().filter(events::contains).toList()),
+                CommitHistory.ofNumbered(subscribed)
+                        .compare(handled.stream().filter(events::contains).toList()),
+                CommitHistory.ofNumbered(commands).compare(shop.effects(Shop.COMMANDS)),
                 shop.rows("internal_command", "status IN ('PENDING', 'DEAD')").size(),
                 routed.stream().filter(row -> !events.contains(row)).toList(),
                 handled.stream().filter(row -> !events.contains(row)).toList());

@@ -1,5 +1,6 @@
 package io.tailrace.system.setups;
 
+import io.tailrace.testkit.guarantees.CommitHistory.Findings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,7 @@ final class SetupRun {
     private String postgres = "-";
     private String kafka = "-";
     private String result = "FAILED";
-    private @Nullable DeliveryCounts counts;
+    private @Nullable Findings findings;
 
     SetupRun(ServerSetup setup) {
         this.setup = setup;
@@ -59,16 +60,16 @@ final class SetupRun {
 
     String formatRow() {
         String traits = setup.traits().stream().map(trait -> trait.label).collect(Collectors.joining("; "));
-        return counts == null
+        return findings == null
                 ? ROW_FORMAT.formatted(setup.name(), postgres, kafka, "-", "-", "-", "-", result, traits)
                 : ROW_FORMAT.formatted(
                         setup.name(),
                         postgres,
                         kafka,
-                        counts.rows(),
-                        counts.missing(),
-                        counts.duplicates(),
-                        counts.outOfOrder(),
+                        findings.rows(),
+                        findings.missing().size(),
+                        findings.surplus(),
+                        findings.outOfOrder().size(),
                         result,
                         traits);
     }
@@ -82,9 +83,9 @@ final class SetupRun {
         }
         parts.close();
         problems.addAll(workload.denials());
-        counts = workload.countDeliveries();
-        if (!counts.isClean()) {
-            problems.add(counts.toString());
+        findings = workload.compareDeliveries();
+        if (!findings.isClean()) {
+            problems.add(findings.toString());
         }
     }
 

@@ -8,6 +8,8 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.testkit.TopicReader;
+import io.tailrace.testkit.guarantees.CommitHistory;
+import io.tailrace.testkit.guarantees.CommitHistory.Findings;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -69,14 +71,14 @@ final class SetupWorkload {
         awaitUntil("all parts are ready", () -> parts.health().stream().allMatch(Health::isReady));
     }
 
-    DeliveryCounts countDeliveries() throws Exception {
+    Findings compareDeliveries() throws Exception {
         List<String> arrived = new ArrayList<>(database.execute(EFFECTS));
         ObjectMapper json = new ObjectMapper();
         for (var event : TopicReader.on(broker.adminAddress()).read("shop.events.sales")) {
             arrived.add("events/" + TopicReader.text(event.key()) + "/"
                     + json.readTree(event.value()).path("n"));
         }
-        return DeliveryCounts.of(expected, arrived);
+        return CommitHistory.ofNumbered(expected).compare(arrived);
     }
 
     /** Returns the permission errors in the server logs. A part might not report them itself. */

@@ -2,6 +2,8 @@ package io.tailrace.system.setups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.testkit.guarantees.CommitHistory;
+import io.tailrace.testkit.guarantees.CommitHistory.Findings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +41,9 @@ class SetupsTest {
 
     @Test
     void countsMissingDuplicateAndReorderedRows() {
-        assertThat(DeliveryCounts.of(Set.of("a/1", "a/2", "b/1", "b/2"), List.of("a/2", "b/1", "a/1", "b/1", "c/1")))
-                .isEqualTo(new DeliveryCounts(4, 1, 2, 1));
+        Findings found = CommitHistory.ofNumbered(Set.of("a/1", "a/2", "b/1", "b/2"))
+                .compare(List.of("a/2", "b/1", "a/1", "b/1", "c/1"));
+
+        assertThat(found.counts()).isEqualTo("4 rows, 1 missing, 2 doubled, 1 out of order");
     }
 }

@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -46,10 +47,23 @@ public final class CommitHistory {
         return history;
     }
 
+    /** Takes rows whose ids have the form {@code <key>/<number>}. The numbers of a key ascend in commit order. */
+    public static CommitHistory ofNumbered(Set<String> ids) {
+        return of(ids.stream()
+                .sorted(Comparator.comparingInt(id -> Integer.parseInt(id.substring(id.lastIndexOf('/') + 1))))
+                .map(id -> new Row(id, id.substring(0, id.lastIndexOf('/'))))
+                .toList());
+    }
+
     private void add(Row row) {
         if (committed.putIfAbsent(row.id(), row) != null) {
             throw new IllegalArgumentException("Two committed rows with the id " + row.id());
         }
+    }
+
+    /** Compares the committed rows with the ids that were delivered, which must be in reading order within a key. */
+    public Findings compare(List<String> delivered) {
+        return compare(delivered, id -> id);
     }
 
     /**
@@ -71,7 +85,7 @@ public final class CommitHistory {
         }
         List<String> missing =
                 committed.keySet().stream().filter(row -> !seen.contains(row)).toList();
-        return new Findings(missing, List.copyOf(duplicated), List.copyOf(unknown), outOfOrder(seen));
+        return new Findings(committed.size(), missing, List.copyOf(duplicated), List.copyOf(unknown), outOfOrder(seen));
     }
 
     private List<String> outOfOrder(Set<String> delivered) {
@@ -98,16 +112,28 @@ public final class CommitHistory {
     /**
      * The violations found by a comparison.
      *
+     * @param rows the number of committed rows
      * @param missing ids that were committed but not delivered
      * @param duplicated ids delivered again, once per repetition
      * @param unknown ids that were delivered but not committed
      * @param outOfOrder a description of each row that was overtaken within its key
      */
     public record Findings(
-            List<String> missing, List<String> duplicated, List<String> unknown, List<String> outOfOrder) {
+            int rows, List<String> missing, List<String> duplicated, List<String> unknown, List<String> outOfOrder) {
 
         public boolean isClean() {
             return missing.isEmpty() && duplicated.isEmpty() && unknown.isEmpty() && outOfOrder.isEmpty();
+        }
+
+        /** Counts the deliveries that should not have happened: the duplicated and the unknown ones. */
+        public int surplus() {
+            return duplicated.size() + unknown.size();
+        }
+
+        /** Returns one line for a test's report. "Doubled" is the {@link #surplus}. */
+        public String counts() {
+            return rows + " rows, " + missing.size() + " missing, " + surplus() + " doubled, " + outOfOrder.size()
+                    + " out of order";
         }
 
         /** @throws AssertionError with counts and the first few of each kind if anything is wrong */

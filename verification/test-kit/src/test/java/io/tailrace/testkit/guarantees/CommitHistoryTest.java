@@ -8,6 +8,7 @@ import io.tailrace.testkit.guarantees.CommitHistory.Row;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +46,16 @@ class CommitHistoryTest {
         var findings = history.compare(List.of("a1", "a2", "a1", "a3", "b1", "n1", "n2"), Function.identity());
         assertThat(findings.duplicated()).containsExactly("a1");
         assertThat(findings.outOfOrder()).isEmpty();
+    }
+
+    @Test
+    void numberedRowsAreOrderedByNumberWithinTheirKey() {
+        CommitHistory numbered = CommitHistory.ofNumbered(Set.of("x/a/10", "x/a/9", "x/b/1"));
+
+        numbered.compare(List.of("x/a/9", "x/a/10", "x/b/1")).assertClean();
+        assertThat(numbered.compare(List.of("x/a/10", "x/a/9", "x/a/9", "x/c/1"))
+                        .counts())
+                .isEqualTo("3 rows, 1 missing, 2 doubled, 1 out of order");
     }
 
     @Test
