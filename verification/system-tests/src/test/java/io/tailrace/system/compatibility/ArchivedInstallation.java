@@ -90,6 +90,8 @@ final class ArchivedInstallation implements AutoCloseable {
                     insert.execute();
                 }
             }
+            // An archive has the application's tables as they were at its recording.
+            statement.execute("ALTER TABLE app.effect ADD COLUMN IF NOT EXISTS channel text");
             statement.execute("SELECT setval(pg_get_serial_sequence('app.effect', 'seq'), max(seq)) FROM app.effect");
         }
         return new ArchivedInstallation(stack, directory);

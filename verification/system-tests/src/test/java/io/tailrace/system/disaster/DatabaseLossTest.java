@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.Health;
 import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.system.disaster.Shop.Behaviour;
+import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
 import io.tailrace.system.setups.PostgresVersions;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -65,8 +65,8 @@ class DatabaseLossTest {
                                     .number("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'")
                             == 1);
             writeSurvivingRows(installation);
-            installation.shop.release();
-            installation.shop.awaitLoadHandled();
+            installation.workload.handlers.release();
+            installation.workload.awaitLoadHandled();
 
             promote(installation, databases, standby).step("Unless the standby was synchronous");
 
@@ -98,22 +98,23 @@ class DatabaseLossTest {
     void restoreToEarlierTime(Stack stack) throws Exception {
         try (Databases databases = new Databases(directory, EmbeddedPostgres::builder);
                 Installation installation = install(stack, databases)) {
-            Shop shop = installation.shop;
+            DisasterWorkload workload = installation.workload;
             databases.takeBaseBackup();
             writeSurvivingRows(installation);
-            String time = shop.database.texts("SELECT clock_timestamp()::text").get(0);
+            String time =
+                    workload.database.texts("SELECT clock_timestamp()::text").get(0);
             finishRows(installation);
             publishRows(installation);
-            String lostEvent = shop.database
+            String lostEvent = workload.database
                     .texts("SELECT id FROM tailrace.outbox WHERE ordering_key = 'lost'")
                     .get(0);
-            String lostCommand = shop.database
+            String lostCommand = workload.database
                     .texts("SELECT id FROM tailrace.internal_command WHERE ordering_key = 'lost'")
                     .get(0);
 
             Procedure page = new Procedure("Restore to an earlier time");
             page.step("Stop applications, engines and executors");
-            shop.stopLoad();
+            workload.stopLoad();
             installation.stop(ENGINE, EXECUTOR);
             page.step("recovery.signal");
             databases.restoreTo(time);
@@ -124,11 +125,11 @@ class DatabaseLossTest {
             installation.run(page.command());
             page.step("Start the parts and applications");
             page.end();
-            repairHandlers(shop);
+            repairHandlers(workload);
             installation.start();
-            shop.startLoad();
+            workload.startLoad();
             // An application that did not advance its sequences.
-            shop.database.execute("""
+            workload.database.execute("""
                     INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload) VALUES ('%s', 'sales.placed', 'reused', '{"n":1}');
                     INSERT INTO tailrace.internal_command (id, command_name, ordering_key, payload) VALUES ('%s', 'work', 'reused', '{"n":1}')
                     """.formatted(lostEvent, lostCommand));
@@ -149,7 +150,7 @@ class DatabaseLossTest {
             finishRows(installation);
 
             Procedure page = promote(installation, databases, standby);
-            assertThat(installation.shop.effects(Shop.BILLING)).doesNotContain("running/1");
+            assertThat(installation.workload.effects(DisasterWorkload.BILLING)).doesNotContain("running/1");
             page.step("reconcile");
             installation.run(page.command());
             page.end();
@@ -168,7 +169,7 @@ class DatabaseLossTest {
         page.step("The parts wait");
         installation.awaitState(ENGINE, Health.State.WAITING);
         installation.awaitState(EXECUTOR, Health.State.WAITING);
-        repairHandlers(installation.shop);
+        repairHandlers(installation.workload);
         sql(standby).execute(page.command());
         page.step("RESET");
         sql(standby).execute(page.command(), page.command());
@@ -212,14 +213,14 @@ class DatabaseLossTest {
             page.step("Stop engines and executors", "point `source.host` to the new primary");
             installation.stop(ENGINE, EXECUTOR);
             databases.pointTo(standby);
-            installation.shop.write("uncaptured", 1, 2);
+            installation.workload.write("uncaptured", 1, 2);
             assertRefusal(installation, page);
             page.step("Recover");
             installation.run(page.command());
             page.step("reconcile", "start the parts");
             installation.run(page.command());
             page.end();
-            repairHandlers(installation.shop);
+            repairHandlers(installation.workload);
             installation.start();
 
             assertLostRows(installation, finish(installation, title));
@@ -230,7 +231,7 @@ class DatabaseLossTest {
         Installation installation = new Installation(directory, databases, stack.namespace(), stack.bootstrapServers());
         try {
             installation.start();
-            installation.shop.write("first", 1);
+            installation.workload.write("first", 1);
             return installation;
         } catch (Exception | AssertionError e) {
             installation.close();
@@ -239,51 +240,52 @@ class DatabaseLossTest {
     }
 
     private static void writeSurvivingRows(Installation installation) throws Exception {
-        Shop shop = installation.shop;
-        shop.startLoad();
-        shop.set("stopped", Behaviour.REJECT);
-        shop.set("retrying", Behaviour.FAIL);
-        shop.set("doomed", Behaviour.FAIL);
-        shop.set("running", Behaviour.HOLD);
+        DisasterWorkload workload = installation.workload;
+        workload.startLoad();
+        workload.handlers.set("stopped", Behaviour.REJECT);
+        workload.handlers.set("retrying", Behaviour.FAIL);
+        workload.handlers.set("doomed", Behaviour.FAIL);
+        workload.handlers.set("running", Behaviour.HOLD);
         for (String key : List.of("running", "stopped", "retrying", "doomed")) {
-            shop.write(key, 1, 2);
+            workload.write(key, 1, 2);
         }
         for (String key : List.of("stopped", "retrying", "doomed")) {
-            shop.awaitRows(key, 2, "place IS NOT NULL");
+            workload.awaitRows(key, 2, "place IS NOT NULL");
         }
-        shop.awaitRows("stopped", 1, "announced_at IS NOT NULL");
-        shop.schedule("cancelled", 4);
+        workload.awaitRows("stopped", 1, "announced_at IS NOT NULL");
+        workload.schedule("cancelled", 4);
     }
 
     /** Makes the commits that need no engine, and that the database will lose. */
     private static void finishRows(Installation installation) throws Exception {
-        Shop shop = installation.shop;
-        shop.database.execute(
+        DisasterWorkload workload = installation.workload;
+        workload.database.execute(
                 "SELECT tailrace.cancel_command(id) FROM tailrace.internal_command WHERE ordering_key = 'cancelled'");
-        shop.release();
-        shop.set("retrying", Behaviour.SUCCEED);
-        shop.set("doomed", Behaviour.REJECT);
-        shop.awaitHandled("running", 2);
-        shop.awaitHandled("retrying", 2);
+        workload.handlers.release();
+        workload.handlers.set("retrying", Behaviour.SUCCEED);
+        workload.handlers.set("doomed", Behaviour.REJECT);
+        workload.awaitHandled("running", 2);
+        workload.awaitHandled("retrying", 2);
         installation.awaitDeadLetters("doomed");
     }
 
     /** Makes the commits that reach Kafka, and that the database will lose. */
     private static void publishRows(Installation installation) throws Exception {
-        Shop shop = installation.shop;
-        shop.set("orphan", Behaviour.FAIL);
-        shop.write("orphan", 1);
-        shop.write("lost", 1);
-        shop.set("stopped", Behaviour.SUCCEED);
+        DisasterWorkload workload = installation.workload;
+        workload.handlers.set("orphan", Behaviour.FAIL);
+        workload.write("orphan", 1);
+        workload.write("lost", 1);
+        workload.handlers.set("stopped", Behaviour.SUCCEED);
         installation.replay("stopped");
-        shop.awaitHandled("stopped", 2);
-        shop.awaitHandled("lost", 1);
-        shop.awaitRows("orphan", 1, "attempts > 0");
-        shop.awaitLoadHandled();
+        workload.awaitHandled("stopped", 2);
+        workload.awaitHandled("lost", 1);
+        workload.awaitRows("orphan", 1, "attempts > 0");
+        workload.awaitLoadHandled();
     }
 
-    private static void repairHandlers(Shop shop) {
-        List.of("stopped", "retrying", "doomed", "orphan").forEach(key -> shop.set(key, Behaviour.SUCCEED));
+    private static void repairHandlers(DisasterWorkload workload) {
+        List.of("stopped", "retrying", "doomed", "orphan")
+                .forEach(key -> workload.handlers.set(key, Behaviour.SUCCEED));
     }
 
     private static void assertRefusal(Installation installation, Procedure page) throws Exception {
@@ -294,11 +296,11 @@ class DatabaseLossTest {
 
     /** Checks that the stopped key is still stopped, replays its dead letters, and compares all rows. */
     private static Outcome finish(Installation installation, String title) throws Exception {
-        Shop shop = installation.shop;
-        shop.write("stopped", 3);
-        shop.awaitLoadHandled();
-        shop.stopLoad();
-        shop.awaitRows("stopped", 3, "status <> 'COMPLETED' AND place IS NOT NULL");
+        DisasterWorkload workload = installation.workload;
+        workload.write("stopped", 3);
+        workload.awaitLoadHandled();
+        workload.stopLoad();
+        workload.awaitRows("stopped", 3, "status <> 'COMPLETED' AND place IS NOT NULL");
         installation.replay("stopped");
 
         Outcome outcome = Outcome.await(title, installation, "sales");
@@ -309,7 +311,7 @@ class DatabaseLossTest {
             assertThat(handled.unknown()).as("effects without a row").isEmpty();
         }
         assertThat(outcome.openCommands()).isZero();
-        assertThat(shop.effects(Shop.COMMANDS)).contains("cancelled/1");
+        assertThat(workload.effects(DisasterWorkload.COMMANDS)).contains("cancelled/1");
         return outcome;
     }
 
@@ -317,11 +319,11 @@ class DatabaseLossTest {
         assertThat(outcome.lostRows()).contains("lost/1", "orphan/1");
         awaitUntil(
                 "the waiting event is handled",
-                () -> installation.shop.effects(Shop.BILLING).contains("orphan/1"));
-        assertThat(installation.shop.effects(Shop.BILLING)).doesNotContain("lost/1");
+                () -> installation.workload.effects(DisasterWorkload.BILLING).contains("orphan/1"));
+        assertThat(installation.workload.effects(DisasterWorkload.BILLING)).doesNotContain("lost/1");
         awaitUntil(
                 "the waiting command is a dead letter",
-                () -> installation.deadLetters(Shop.COMMANDS).stream()
+                () -> installation.deadLetters(DisasterWorkload.COMMANDS).stream()
                         .anyMatch(letter -> letter.reason().equals("row-gone")
                                 && letter.orderingKey().filter("orphan"::equals).isPresent()));
         discardDeadLettersOfLostAttempts(installation);
@@ -330,7 +332,7 @@ class DatabaseLossTest {
     private static void discardDeadLettersOfLostAttempts(Installation installation) throws Exception {
         installation.awaitDeadLetters("doomed");
         installation.run("tailrace dlq discard --key doomed --why lost");
-        for (String channel : Shop.CHANNELS) {
+        for (String channel : DisasterWorkload.CHANNELS) {
             assertThat(installation.deadLetters(channel))
                     .allMatch(letter -> letter.reason().equals("row-gone"));
         }

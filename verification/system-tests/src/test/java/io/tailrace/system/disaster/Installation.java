@@ -44,7 +44,7 @@ final class Installation implements AutoCloseable {
             http: {enabled: false}
             """;
 
-    final Shop shop;
+    final DisasterWorkload workload;
     final String namespace;
     final String bootstrapServers;
 
@@ -61,11 +61,11 @@ final class Installation implements AutoCloseable {
         this.port = databases.port();
         this.namespace = namespace;
         this.bootstrapServers = bootstrapServers;
-        this.shop = new Shop(port);
-        shop.database.execute(
+        this.workload = new DisasterWorkload(port);
+        workload.database.execute(
                 "CREATE ROLE shop_app", RightsPage.codeBlock("Roles"), RightsPage.codeBlock("Replication"));
         InProcessCli.run("db migrate", config("postgres"));
-        shop.database.execute(RightsPage.codeBlock("Tables and functions"));
+        workload.database.execute(RightsPage.codeBlock("Tables and functions"));
     }
 
     static void awaitUntil(String description, Callable<Boolean> condition) {
@@ -147,7 +147,7 @@ final class Installation implements AutoCloseable {
 
     /** Waits until each channel has exactly one dead letter of the key. */
     void awaitDeadLetters(String key) {
-        for (String channel : Shop.CHANNELS) {
+        for (String channel : DisasterWorkload.CHANNELS) {
             awaitUntil(
                     channel + " has a dead letter of " + key,
                     () -> deadLetters(channel).stream()
@@ -161,9 +161,9 @@ final class Installation implements AutoCloseable {
 
     /** Replays the dead letters of a key. Waits until reconcile has rewritten them, because a stale one does not run. */
     void replay(String key) throws IOException, SQLException {
-        for (String channel : Shop.CHANNELS) {
-            String table = channel.equals(Shop.COMMANDS) ? "internal_command" : "delivery";
-            long revision = shop.database.number(
+        for (String channel : DisasterWorkload.CHANNELS) {
+            String table = channel.equals(DisasterWorkload.COMMANDS) ? "internal_command" : "delivery";
+            long revision = workload.database.number(
                     "SELECT turn FROM tailrace.%s WHERE ordering_key = '%s' AND status = 'DEAD'".formatted(table, key));
             awaitUntil(
                     channel + " has the current dead letter of " + key,
@@ -179,8 +179,8 @@ final class Installation implements AutoCloseable {
 
     @Override
     public void close() {
-        shop.stopLoad();
-        shop.release();
+        workload.stopLoad();
+        workload.handlers.release();
         stop(PartType.values());
     }
 
@@ -189,7 +189,7 @@ final class Installation implements AutoCloseable {
                 type,
                 Tailrace.builder(InProcessCli.readConfig(config("postgres")))
                         .parts(type)
-                        .handlers(shop.handlers())
+                        .handlers(workload.handlers.handlers())
                         .start());
     }
 

@@ -7,7 +7,7 @@ import io.tailrace.contract.Health;
 import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.runtime.parts.PartType;
-import io.tailrace.system.disaster.Shop.Behaviour;
+import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
 import io.tailrace.testkit.KafkaServer;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,7 +37,7 @@ class KafkaLossTest {
     private EmbeddedBroker broker;
     private Databases databases;
     private Installation installation;
-    private Shop shop;
+    private DisasterWorkload workload;
 
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
@@ -45,10 +45,10 @@ class KafkaLossTest {
         forbidStockEvents();
         databases = new Databases(directory, EmbeddedPostgres::builder);
         installation = new Installation(directory, databases, "shop", broker.bootstrapServers());
-        shop = installation.shop;
+        workload = installation.workload;
         installation.start();
-        shop.startLoad();
-        shop.writeStockEvent("waiting");
+        workload.startLoad();
+        workload.writeStockEvent("waiting");
     }
 
     @AfterEach
@@ -84,29 +84,29 @@ class KafkaLossTest {
         discardRepublishedRow("doomed");
         reconcile(page);
 
-        shop.awaitLoadHandled();
+        workload.awaitLoadHandled();
         blockKeys("stopped-2", "retrying");
-        shop.stopLoad();
+        workload.stopLoad();
         replaceBroker();
         page = recover();
-        shop.startLoad();
+        workload.startLoad();
         reconcile(page);
-        shop.set("stopped-1", Behaviour.SUCCEED);
+        workload.handlers.set("stopped-1", Behaviour.SUCCEED);
         installation.replay("stopped-1");
         finish("Kafka's data is lost twice", "stopped-2", "retrying");
     }
 
     /** Leaves a dead row and a failing one in both channels, each with a row behind it. */
     private void blockKeys(String stopped, String retrying) throws Exception {
-        shop.awaitLoadHandled();
-        shop.set(stopped, Behaviour.REJECT);
-        shop.set(retrying, Behaviour.FAIL);
+        workload.awaitLoadHandled();
+        workload.handlers.set(stopped, Behaviour.REJECT);
+        workload.handlers.set(retrying, Behaviour.FAIL);
         for (String key : List.of(stopped, retrying)) {
-            shop.write(key, 1, 2);
-            shop.awaitRows(key, 2, "place IS NOT NULL");
+            workload.write(key, 1, 2);
+            workload.awaitRows(key, 2, "place IS NOT NULL");
         }
-        shop.awaitRows(stopped, 1, "announced_at IS NOT NULL");
-        shop.schedule(retrying + "-later", 3);
+        workload.awaitRows(stopped, 1, "announced_at IS NOT NULL");
+        workload.schedule(retrying + "-later", 3);
     }
 
     /** Takes the steps up to the start of the parts. */
@@ -133,24 +133,24 @@ class KafkaLossTest {
 
     /** The event has a new offset in the raw topic, and its old place in the inbox. */
     private void discardRepublishedRow(String key) throws Exception {
-        shop.set(key, Behaviour.REJECT);
+        workload.handlers.set(key, Behaviour.REJECT);
         installation.awaitDeadLetters(key);
-        shop.set(key, Behaviour.SUCCEED);
+        workload.handlers.set(key, Behaviour.SUCCEED);
         installation.run("tailrace dlq discard --key " + key + " --why test");
-        shop.awaitHandled(key, 2);
+        workload.awaitHandled(key, 2);
     }
 
     private void finish(String title, String stopped, String retrying) throws Exception {
-        shop.write(stopped, 3);
-        shop.write(retrying, 3);
-        shop.awaitLoadHandled();
-        shop.stopLoad();
-        shop.awaitRows(stopped, 3, "status <> 'COMPLETED' AND place IS NOT NULL");
-        shop.set(stopped, Behaviour.SUCCEED);
-        shop.set(retrying, Behaviour.SUCCEED);
+        workload.write(stopped, 3);
+        workload.write(retrying, 3);
+        workload.awaitLoadHandled();
+        workload.stopLoad();
+        workload.awaitRows(stopped, 3, "status <> 'COMPLETED' AND place IS NOT NULL");
+        workload.handlers.set(stopped, Behaviour.SUCCEED);
+        workload.handlers.set(retrying, Behaviour.SUCCEED);
         installation.replay(stopped);
         // A second copy of the waiting event would arrive before this one.
-        shop.database.execute(
+        workload.database.execute(
                 "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('stock.moved', 'waiting', '{\"n\":2}')");
         try (Admin admin = admin()) {
             awaitUntil(
@@ -163,7 +163,7 @@ class KafkaLossTest {
         outcome.subscription().assertClean();
         outcome.commands().assertClean();
         assertThat(outcome.openCommands()).isZero();
-        for (String channel : Shop.CHANNELS) {
+        for (String channel : DisasterWorkload.CHANNELS) {
             assertThat(installation.deadLetters(channel)).isEmpty();
         }
     }

@@ -36,7 +36,7 @@ record Outcome(
                     "all rows have arrived", () -> count(installation, contexts).isComplete());
         } catch (ConditionTimeoutException e) {
             System.out.println("Timed out; pending commands: "
-                    + installation.shop.rows("internal_command", "status = 'PENDING' LIMIT 10"));
+                    + installation.workload.rows("internal_command", "status = 'PENDING' LIMIT 10"));
         }
 
         Outcome outcome = count(installation, contexts);
@@ -55,7 +55,7 @@ record Outcome(
     }
 
     private static Outcome count(Installation installation, String... contexts) throws SQLException {
-        Shop shop = installation.shop;
+        DisasterWorkload workload = installation.workload;
         String[] topics = List.of(contexts).stream()
                 .map(context -> installation.namespace + ".events." + context)
                 .toArray(String[]::new);
@@ -63,17 +63,18 @@ record Outcome(
                 .map(record -> TopicReader.text(record.key()) + "/"
                         + String.valueOf(TopicReader.text(record.value())).replaceAll("\\D", ""))
                 .toList();
-        List<String> handled = shop.effects(Shop.BILLING);
-        Set<String> events = Set.copyOf(shop.rows("outbox", "true"));
-        Set<String> subscribed = Set.copyOf(shop.rows("outbox", "event_name LIKE 'sales.%' AND " + NOT_DISCARDED));
-        Set<String> commands = Set.copyOf(shop.rows("internal_command", "status <> 'CANCELLED'"));
+        List<String> handled = workload.effects(DisasterWorkload.BILLING);
+        Set<String> events = Set.copyOf(workload.rows("outbox", "true"));
+        Set<String> subscribed = Set.copyOf(workload.rows("outbox", "event_name LIKE 'sales.%' AND " + NOT_DISCARDED));
+        Set<String> commands = Set.copyOf(workload.rows("internal_command", "status <> 'CANCELLED'"));
         return new Outcome(
                 CommitHistory.ofNumbered(events)
                         .compare(routed.stream().filter(events::contains).toList()),
                 CommitHistory.ofNumbered(subscribed)
                         .compare(handled.stream().filter(events::contains).toList()),
-                CommitHistory.ofNumbered(commands).compare(shop.effects(Shop.COMMANDS)),
-                shop.rows("internal_command", "status IN ('PENDING', 'DEAD')").size(),
+                CommitHistory.ofNumbered(commands).compare(workload.effects(DisasterWorkload.COMMANDS)),
+                workload.rows("internal_command", "status IN ('PENDING', 'DEAD')")
+                        .size(),
                 routed.stream().filter(row -> !events.contains(row)).toList(),
                 handled.stream().filter(row -> !events.contains(row)).toList());
     }

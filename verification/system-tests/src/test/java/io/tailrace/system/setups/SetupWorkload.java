@@ -7,6 +7,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.operations.replay.DeadLetterAdmin;
+import io.tailrace.system.fixture.SteeredHandlers;
+import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
+import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
 import io.tailrace.testkit.guarantees.CommitHistory.Findings;
@@ -29,12 +32,12 @@ import org.apache.kafka.common.TopicPartition;
 final class SetupWorkload {
 
     private static final List<String> CHANNELS = List.of("events", "commands", "billing");
-    private static final String EFFECTS = "SELECT name FROM app.effect ORDER BY seq";
+    private static final String EFFECTS = "SELECT concat_ws('/', channel, key, n) FROM app.effect ORDER BY seq";
 
     private final SetupDatabase database;
     private final SetupBroker broker;
     private final SetupDeployment parts;
-    private final ShopHandlers handlers = new ShopHandlers();
+    private final SteeredHandlers handlers = new SteeredHandlers("sales.work", n -> n == 2);
     private final Set<String> expected = new HashSet<>();
 
     SetupWorkload(SetupDatabase database, SetupBroker broker, SetupDeployment parts) {
@@ -44,7 +47,12 @@ final class SetupWorkload {
     }
 
     void run(ServerSetup setup) throws Exception {
-        database.execute(ShopHandlers.TABLES);
+        database.execute(TestApplication.TABLES + """
+                GRANT USAGE ON SCHEMA app TO tailrace_executor;
+                GRANT INSERT ON app.effect TO tailrace_executor;
+                """);
+        List.of("broken", "dead-skip", "dead-discard").forEach(key -> handlers.set(key, Behaviour.REJECT));
+        handlers.beUnavailableOnce();
         migrate();
         parts.startExecutor(handlers.handlers());
         Part engine = parts.startEngine();
@@ -97,8 +105,7 @@ final class SetupWorkload {
     private void replay() throws Exception {
 
         awaitDeadLetters(2);
-
-        handlers.repair();
+        handlers.set("broken", Behaviour.SUCCEED);
         runAsOperator("dlq replay --all");
         awaitEffects();
     }

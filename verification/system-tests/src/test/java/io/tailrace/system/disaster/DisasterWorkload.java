@@ -2,31 +2,30 @@ package io.tailrace.system.disaster;
 
 import static io.tailrace.system.disaster.Installation.awaitUntil;
 
+import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.executor.handler.CommandHandler;
-import io.tailrace.executor.handler.EventHandler;
-import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.handler.Result;
+import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.system.fixture.SteeredHandlers;
+import io.tailrace.system.fixture.TestApplication;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The application: it writes numbered events and commands, and its handlers record each as a row of {@code effect}. A
- * row is named {@code <key>/<number>}. Thread-safe.
+ * Writes the workload's numbered events and commands, also through outages, and waits for their effects. A row is named
+ * {@code <key>/<number>}. Thread-safe.
  */
-final class Shop {
+final class DisasterWorkload {
 
-    static final String BILLING = "billing";
-    static final String COMMANDS = "commands";
+    static final String BILLING = BillingHandler.BILLING;
+    static final String COMMANDS = Topics.COMMANDS;
     static final List<String> CHANNELS = List.of(COMMANDS, BILLING);
 
+    private static final String LOAD_PREFIX = "load-";
     private static final int LOAD_KEYS = 4;
     private static final int MAX_BACKLOG = 24;
 
@@ -37,61 +36,18 @@ final class Shop {
             "INSERT INTO tailrace.internal_command (command_name, ordering_key, payload, run_at)"
                     + " VALUES ('work', '%s', '{\"n\":%s}', now() + interval '%s s');";
 
-    /** What the handlers do with the rows of a key. It is kept outside the database, so that no restore changes it. */
-    enum Behaviour {
-        SUCCEED,
-        FAIL,
-        REJECT,
-        /** Stays in the handler until {@link #release}. */
-        HOLD
-    }
-
-    record Job(int n) {}
-
     final SqlRunner database;
+    final SteeredHandlers handlers = new SteeredHandlers("work", n -> n % 49 == 0);
 
-    private final Map<String, Behaviour> behaviours = new ConcurrentHashMap<>();
-    private final CountDownLatch released = new CountDownLatch(1);
+    private final TestApplication app;
     private final AtomicInteger loadNumber = new AtomicInteger();
-
-    /** The number of the last run for each channel and key of the load. */
-    private final Map<String, Integer> lastHandled = new ConcurrentHashMap<>();
 
     private CountDownLatch loadStopping = new CountDownLatch(0);
     private CompletableFuture<Void> load = CompletableFuture.completedFuture(null);
 
-    Shop(int port) throws SQLException {
+    DisasterWorkload(int port) throws SQLException {
         database = new SqlRunner("jdbc:postgresql://127.0.0.1:" + port + "/" + Databases.NAME + "?user=postgres");
-        database.execute(
-                "CREATE TABLE effect (seq bigint GENERATED ALWAYS AS IDENTITY, channel text, key text, n int)");
-    }
-
-    Handlers handlers() {
-        return Handlers.builder()
-                .add(CommandHandler.of(
-                        "work",
-                        Job.class,
-                        (job, command) -> handle(
-                                command.connection(),
-                                COMMANDS,
-                                command.orderingKey().orElseThrow(),
-                                job,
-                                command.attempt())))
-                .add(EventHandler.of(
-                        BILLING,
-                        "sales.*",
-                        Job.class,
-                        (job, event) -> handle(
-                                event.connection(), BILLING, event.orderingKey().orElseThrow(), job, event.attempt())))
-                .build();
-    }
-
-    void set(String key, Behaviour behaviour) {
-        behaviours.put(key, behaviour);
-    }
-
-    void release() {
-        released.countDown();
+        app = TestApplication.create(database);
     }
 
     /** Commits an event and a command for each number. */
@@ -127,12 +83,15 @@ final class Shop {
         int written = loadNumber.get();
         awaitUntil(
                 "new rows are handled",
-                () -> lastHandled.values().stream().filter(n -> n > written).count() == 2 * LOAD_KEYS);
+                () -> handlers.lastNumbers(LOAD_PREFIX).stream()
+                                .filter(n -> n > written)
+                                .count()
+                        == 2 * LOAD_KEYS);
     }
 
     /** Waits until both handlers have completed the row. */
     void awaitHandled(String key, int n) {
-        String query = "SELECT count(DISTINCT channel) FROM effect WHERE key = '%s' AND n = %s".formatted(key, n);
+        String query = "SELECT count(DISTINCT channel) FROM app.effect WHERE key = '%s' AND n = %s".formatted(key, n);
         awaitUntil(key + "/" + n + " is handled", () -> database.number(query) == 2);
     }
 
@@ -148,30 +107,13 @@ final class Shop {
 
     /** The rows that a handler has completed, in order. */
     List<String> effects(String channel) throws SQLException {
-        return database.texts("SELECT key || '/' || n FROM effect WHERE channel = '" + channel + "' ORDER BY seq");
+        return app.numberedEffects(channel);
     }
 
     /** The rows of a table that meet the condition. */
     List<String> rows(String table, String condition) throws SQLException {
         return database.texts(
                 "SELECT ordering_key || '/' || (payload ->> 'n') FROM tailrace." + table + " WHERE " + condition);
-    }
-
-    private Result handle(Connection connection, String channel, String key, Job job, int attempt)
-            throws SQLException, InterruptedException {
-        Behaviour behaviour = behaviours.getOrDefault(key, Behaviour.SUCCEED);
-        if (behaviour == Behaviour.HOLD) {
-            released.await();
-        }
-        SqlRunner.execute(connection, "INSERT INTO effect (channel, key, n) VALUES (?, ?, ?)", channel, key, job.n());
-        if (key.startsWith("load-")) {
-            lastHandled.put(channel + " " + key, job.n());
-        }
-        if (behaviour == Behaviour.REJECT) {
-            return Result.rejected("as the test asks");
-        }
-        boolean fails = behaviour == Behaviour.FAIL || (job.n() % 49 == 0 && attempt == 1);
-        return fails ? Result.failure("as the test asks") : Result.success();
     }
 
     private void writeUntil(CountDownLatch stopping) {
@@ -181,7 +123,7 @@ final class Shop {
                     int n = loadNumber.incrementAndGet();
                     SqlRunner.execute(
                             connection,
-                            eventAndCommand("load-" + n % LOAD_KEYS, n)
+                            eventAndCommand(LOAD_PREFIX + n % LOAD_KEYS, n)
                                     + (n % 7 == 0 ? COMMAND.formatted("scheduled-" + n, 1, 1) : ""));
                 }
             } catch (SQLException expected) {
@@ -192,7 +134,8 @@ final class Shop {
 
     /** Pauses between writes, and longer while handlers lag, so that a slow machine builds no endless backlog. */
     private boolean isStopped(CountDownLatch stopping) {
-        int slowest = lastHandled.values().stream().min(Integer::compare).orElse(0);
+        int slowest =
+                handlers.lastNumbers(LOAD_PREFIX).stream().min(Integer::compare).orElse(0);
         try {
             return stopping.await(loadNumber.get() - slowest < MAX_BACKLOG ? 20 : 500, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
