@@ -1,21 +1,17 @@
 package io.tailrace.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
-import io.tailrace.cli.InProcessCli;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.embedded.LocalPorts;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.system.fixture.ChildPart;
+import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.TestApplication;
+import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.BrokerProcess;
-import io.tailrace.testkit.ChildJvm;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -23,28 +19,18 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Deque;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
 
-/** PostgreSQL, Kafka, Tailrace and Prometheus for the alert drills, each in a process of its own. Not thread-safe. */
+/**
+ * Surrounds a {@link TestPipeline} with what the alert drills break and watch: PostgreSQL, Kafka and Prometheus, each in
+ * a process of its own. Not thread-safe.
+ */
 final class DrillInstallation {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(3);
-
-    private static final String CONFIG = """
-            namespace: shop
-            source: {host: 127.0.0.1, port: %d, database: shop, user: postgres, sslmode: disable}
-            kafka: {bootstrap-servers: '%s'}
-            topics: {partitions: 2, replication: 1, min-insync-replicas: 1, auto-create: false}
-            engine: {heartbeat-interval: 250ms}
-            router: {state-directory: '%s', retry: {base: 500ms, cap: 1s}}
-            executor: {workers: 4, on-dead-letter: halt-key, retry: {base: 500ms, max-attempts: 4}}
-            http: {port: %d}
-            """;
-
-    final Path configFile;
+    final TestPipeline pipeline;
+    final TestApplication app;
     final Path brokerData;
     final PrometheusServer prometheus;
     final BrokerProcess broker;
@@ -58,7 +44,6 @@ final class DrillInstallation {
     DrillInstallation(Path directory, Deque<AutoCloseable> opened) throws IOException, SQLException {
         this.opened = opened;
         httpPort = LocalPorts.findFree();
-        configFile = directory.resolve("tailrace.yml");
         brokerData = directory.resolve("kafka");
         prometheus = register(new PrometheusServer(directory.resolve("prometheus"), httpPort));
         var starting = CompletableFuture.supplyAsync(() -> BrokerProcess.start(brokerData, Map.of()));
@@ -66,26 +51,33 @@ final class DrillInstallation {
         EmbeddedPostgres postgres = register(EmbeddedPostgres.builder().start());
         postgres.createDatabase("shop");
         database = new SqlRunner(postgres.jdbcUrl("shop"));
-        database.execute(
-                TestApplication.TABLES, "ALTER SYSTEM SET max_slot_wal_keep_size = '1GB'", "SELECT pg_reload_conf()");
+        app = TestApplication.create(database);
+        database.execute("ALTER SYSTEM SET max_slot_wal_keep_size = '1GB'", "SELECT pg_reload_conf()");
         broker = starting.join();
-        Files.writeString(
-                configFile,
-                CONFIG.formatted(postgres.port(), broker.bootstrapServers(), directory.resolve("state"), httpPort));
-        InProcessCli.run("db migrate", configFile);
+        pipeline = register(
+                TestPipeline.onOwnServers(directory, settings(directory, postgres.port(), broker.bootstrapServers())));
+        pipeline.run("db migrate");
 
-        TailraceConfig config = InProcessCli.readConfig(configFile);
-        admin = KafkaClients.admin(config.kafka());
+        admin = KafkaClients.admin(pipeline.config().kafka());
         opened.push(() -> admin.close(Duration.ZERO));
-        TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
-        TopicProvisioner provisioner = new TopicProvisioner(admin, broker.bootstrapServers(), true);
-        provisioner.ensure(catalog.all(List.of()));
-        provisioner.ensure(List.of(catalog.destination("shop.events.sales")));
+        pipeline.createTopics(admin, broker.bootstrapServers(), pipeline.destination("sales"));
 
-        ChildJvm tailrace = register(ChildPart.cli("run", "--config", configFile.toString()));
-        opened.push(() -> Files.write(Path.of("target/drills-tailrace.log"), tailrace.output()));
-        tailrace.awaitLine("Metrics and health on ", TIMEOUT);
-        await("readiness").atMost(TIMEOUT).until(() -> readiness().statusCode() == 200);
+        ChildPart tailrace = pipeline.startAllInChild(httpPort);
+        opened.push(() -> Files.writeString(Path.of("target/drills-tailrace.log"), tailrace.console()));
+        tailrace.awaitReady();
+    }
+
+    private static PipelineSettings settings(Path directory, int postgresPort, String bootstrapServers) {
+        return PipelineSettings.minimal("shop", directory)
+                .servers(postgresPort, "shop", bootstrapServers)
+                .with("topics.partitions", "2")
+                .with("topics.auto-create", "false")
+                .with("engine.heartbeat-interval", "250ms")
+                .retry("router", "500ms", "1s")
+                .with("executor.workers", "4")
+                .with("executor.on-dead-letter", "halt-key")
+                .with("executor.retry.base", "500ms")
+                .with("executor.retry.max-attempts", "4");
     }
 
     HttpResponse<String> readiness() throws IOException, InterruptedException {

@@ -46,7 +46,7 @@ final class DrillWorkload implements AutoCloseable {
         this.context = context;
         installation.database.execute("INSERT INTO app.switch VALUES ('bank') ON CONFLICT DO NOTHING");
         for (int n = 0; n < KEYS; n++) {
-            installation.database.execute("INSERT INTO app.switch VALUES ('" + key(n) + "')");
+            installation.app.switchOn(key(n));
         }
         new Thread(writer, "drill-workload").start();
         await("the first effects").atMost(TIMEOUT).until(() -> effects().size() >= KEYS);

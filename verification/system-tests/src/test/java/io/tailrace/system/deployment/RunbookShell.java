@@ -2,7 +2,6 @@ package io.tailrace.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.cli.InProcessCli;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -77,10 +76,8 @@ final class RunbookShell {
         List<String> arguments = words.subList(1, words.size());
         return switch (words.get(0)) {
             case "tailrace" ->
-                InProcessCli.run(
-                        String.join(" ", arguments),
-                        installation.configFile,
-                        Objects.requireNonNullElse(nextExitCodes.remove(line), 0));
+                installation.pipeline.run(
+                        String.join(" ", arguments), Objects.requireNonNullElse(nextExitCodes.remove(line), 0));
             case "psql" -> psql(arguments);
             case "curl" -> curl(arguments);
             case "kafka-topics.sh" -> kafkaTopics(arguments);

@@ -1,9 +1,9 @@
 package io.tailrace.system.disaster;
 
-import static io.tailrace.runtime.parts.PartType.ENGINE;
-import static io.tailrace.runtime.parts.PartType.EXECUTOR;
 import static io.tailrace.system.disaster.Databases.sql;
-import static io.tailrace.system.disaster.Installation.awaitUntil;
+import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
+import static io.tailrace.system.fixture.PipelineStage.ENGINE;
+import static io.tailrace.system.fixture.PipelineStage.EXECUTOR;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.Health;
@@ -55,7 +55,7 @@ class DatabaseLossTest {
     @Tag("long")
     void failoverToSynchronousStandbyKeepsEveryGuarantee(Stack stack) throws Exception {
         try (Databases databases = new Databases(directory, EmbeddedPostgres::builder);
-                Installation installation = install(stack, databases)) {
+                DisasterInstallation installation = install(stack, databases)) {
             EmbeddedPostgres standby = prepareStandby(databases);
             sql(databases.primary)
                     .execute("ALTER SYSTEM SET synchronous_standby_names = 'walreceiver'", "SELECT pg_reload_conf()");
@@ -97,7 +97,7 @@ class DatabaseLossTest {
     @Tag("long")
     void restoreToEarlierTime(Stack stack) throws Exception {
         try (Databases databases = new Databases(directory, EmbeddedPostgres::builder);
-                Installation installation = install(stack, databases)) {
+                DisasterInstallation installation = install(stack, databases)) {
             DisasterWorkload workload = installation.workload;
             databases.takeBaseBackup();
             writeSurvivingRows(installation);
@@ -143,7 +143,7 @@ class DatabaseLossTest {
     }
 
     private void failOverWithSlot(Stack stack, Databases databases, String title) throws Exception {
-        try (Installation installation = install(stack, databases)) {
+        try (DisasterInstallation installation = install(stack, databases)) {
             EmbeddedPostgres standby = prepareStandby(databases);
             writeSurvivingRows(installation);
             databases.cutReplication(standby);
@@ -162,7 +162,7 @@ class DatabaseLossTest {
     }
 
     /** Crashes the primary, and takes the steps until the engine streams from the standby. */
-    private static Procedure promote(Installation installation, Databases databases, EmbeddedPostgres standby)
+    private static Procedure promote(DisasterInstallation installation, Databases databases, EmbeddedPostgres standby)
             throws Exception {
         databases.primary.stopImmediate();
         Procedure page = new Procedure("Failover with the slot");
@@ -199,7 +199,7 @@ class DatabaseLossTest {
     }
 
     private void failOverWithoutSlot(Stack stack, Databases databases, String title) throws Exception {
-        try (Installation installation = install(stack, databases)) {
+        try (DisasterInstallation installation = install(stack, databases)) {
             EmbeddedPostgres standby = databases.startStandby("primary_slot_name = 'standby_1'\n");
             writeSurvivingRows(installation);
             databases.cutReplication(standby);
@@ -227,8 +227,9 @@ class DatabaseLossTest {
         }
     }
 
-    private Installation install(Stack stack, Databases databases) throws Exception {
-        Installation installation = new Installation(directory, databases, stack.namespace(), stack.bootstrapServers());
+    private DisasterInstallation install(Stack stack, Databases databases) throws Exception {
+        DisasterInstallation installation =
+                new DisasterInstallation(directory, databases, stack.namespace(), stack.bootstrapServers());
         try {
             installation.start();
             installation.workload.write("first", 1);
@@ -239,7 +240,7 @@ class DatabaseLossTest {
         }
     }
 
-    private static void writeSurvivingRows(Installation installation) throws Exception {
+    private static void writeSurvivingRows(DisasterInstallation installation) throws Exception {
         DisasterWorkload workload = installation.workload;
         workload.startLoad();
         workload.handlers.set("stopped", Behaviour.REJECT);
@@ -257,7 +258,7 @@ class DatabaseLossTest {
     }
 
     /** Makes the commits that need no engine, and that the database will lose. */
-    private static void finishRows(Installation installation) throws Exception {
+    private static void finishRows(DisasterInstallation installation) throws Exception {
         DisasterWorkload workload = installation.workload;
         workload.database.execute(
                 "SELECT tailrace.cancel_command(id) FROM tailrace.internal_command WHERE ordering_key = 'cancelled'");
@@ -270,7 +271,7 @@ class DatabaseLossTest {
     }
 
     /** Makes the commits that reach Kafka, and that the database will lose. */
-    private static void publishRows(Installation installation) throws Exception {
+    private static void publishRows(DisasterInstallation installation) throws Exception {
         DisasterWorkload workload = installation.workload;
         workload.handlers.set("orphan", Behaviour.FAIL);
         workload.write("orphan", 1);
@@ -288,14 +289,14 @@ class DatabaseLossTest {
                 .forEach(key -> workload.handlers.set(key, Behaviour.SUCCEED));
     }
 
-    private static void assertRefusal(Installation installation, Procedure page) throws Exception {
+    private static void assertRefusal(DisasterInstallation installation, Procedure page) throws Exception {
         assertThat(installation.run(page.command(), 1)).contains(page.report());
         assertThat(installation.engineRefusal()).contains(page.report());
         assertThat(installation.run("tailrace reconcile", 3)).contains("engine recover");
     }
 
     /** Checks that the stopped key is still stopped, replays its dead letters, and compares all rows. */
-    private static Outcome finish(Installation installation, String title) throws Exception {
+    private static Outcome finish(DisasterInstallation installation, String title) throws Exception {
         DisasterWorkload workload = installation.workload;
         workload.write("stopped", 3);
         workload.awaitLoadHandled();
@@ -315,7 +316,7 @@ class DatabaseLossTest {
         return outcome;
     }
 
-    private static void assertLostRows(Installation installation, Outcome outcome) throws Exception {
+    private static void assertLostRows(DisasterInstallation installation, Outcome outcome) throws Exception {
         assertThat(outcome.lostRows()).contains("lost/1", "orphan/1");
         awaitUntil(
                 "the waiting event is handled",
@@ -329,7 +330,7 @@ class DatabaseLossTest {
         discardDeadLettersOfLostAttempts(installation);
     }
 
-    private static void discardDeadLettersOfLostAttempts(Installation installation) throws Exception {
+    private static void discardDeadLettersOfLostAttempts(DisasterInstallation installation) throws Exception {
         installation.awaitDeadLetters("doomed");
         installation.run("tailrace dlq discard --key doomed --why lost");
         for (String channel : DisasterWorkload.CHANNELS) {

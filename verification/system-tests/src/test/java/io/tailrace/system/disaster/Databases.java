@@ -1,6 +1,6 @@
 package io.tailrace.system.disaster;
 
-import static io.tailrace.system.disaster.Installation.awaitUntil;
+import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.embedded.harness.SqlRunner;

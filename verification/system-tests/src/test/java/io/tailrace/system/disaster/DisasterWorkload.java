@@ -1,6 +1,6 @@
 package io.tailrace.system.disaster;
 
-import static io.tailrace.system.disaster.Installation.awaitUntil;
+import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 
 import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.SqlRunner;
@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Writes the workload's numbered events and commands, also through outages, and waits for their effects. A row is named
+ * Writes the shop's numbered events and commands, also through outages, and waits for their effects. A row is named
  * {@code <key>/<number>}. Thread-safe.
  */
 final class DisasterWorkload {

@@ -1,12 +1,12 @@
 package io.tailrace.system.disaster;
 
-import static io.tailrace.system.disaster.Installation.awaitUntil;
+import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.Health;
 import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.runtime.parts.PartType;
+import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
 import io.tailrace.testkit.KafkaServer;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ class KafkaLossTest {
 
     private EmbeddedBroker broker;
     private Databases databases;
-    private Installation installation;
+    private DisasterInstallation installation;
     private DisasterWorkload workload;
 
     @BeforeEach
@@ -44,7 +44,7 @@ class KafkaLossTest {
         broker = startBroker(0);
         forbidStockEvents();
         databases = new Databases(directory, EmbeddedPostgres::builder);
-        installation = new Installation(directory, databases, "shop", broker.bootstrapServers());
+        installation = new DisasterInstallation(directory, databases, "shop", broker.bootstrapServers());
         workload = installation.workload;
         installation.start();
         workload.startLoad();
@@ -62,7 +62,7 @@ class KafkaLossTest {
     @Tag("ci")
     void lossWhilePartsAreStopped() throws Exception {
         blockKeys("stopped", "retrying");
-        installation.stop(PartType.values());
+        installation.stop(PipelineStage.values());
         replaceBroker();
 
         Procedure page = recover();
@@ -76,10 +76,10 @@ class KafkaLossTest {
     void twoLossesWhilePartsRun() throws Exception {
         blockKeys("stopped-1", "doomed");
         replaceBroker();
-        installation.awaitState(PartType.ENGINE, Health.State.FAILED);
+        installation.awaitState(PipelineStage.ENGINE, Health.State.FAILED);
         awaitUntil(
                 "the router is not ready",
-                () -> !installation.health(PartType.ROUTER).isReady());
+                () -> !installation.health(PipelineStage.ROUTER).isReady());
         Procedure page = recover();
         discardRepublishedRow("doomed");
         reconcile(page);
@@ -113,7 +113,7 @@ class KafkaLossTest {
     private Procedure recover() throws Exception {
         Procedure page = new Procedure("Kafka's data is lost");
         page.step("Stop all parts");
-        installation.stop(PartType.values());
+        installation.stop(PipelineStage.values());
         assertThat(installation.run(page.command(), 1)).contains(page.report());
         assertThat(installation.engineRefusal()).contains(page.report());
         page.step("Count the rows");

@@ -1,6 +1,6 @@
 package io.tailrace.system.disaster;
 
-import static io.tailrace.system.disaster.Installation.awaitUntil;
+import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
@@ -30,7 +30,7 @@ record Outcome(
             "id NOT IN (SELECT event_id FROM tailrace.delivery WHERE status = 'CANCELLED')";
 
     /** Waits until all rows have arrived, counts them, and prints the counts. The application must have stopped writing. */
-    static Outcome await(String title, Installation installation, String... contexts) throws SQLException {
+    static Outcome await(String title, DisasterInstallation installation, String... contexts) throws SQLException {
         try {
             awaitUntil(
                     "all rows have arrived", () -> count(installation, contexts).isComplete());
@@ -54,7 +54,7 @@ record Outcome(
                         .allMatch(found -> found.missing().isEmpty());
     }
 
-    private static Outcome count(Installation installation, String... contexts) throws SQLException {
+    private static Outcome count(DisasterInstallation installation, String... contexts) throws SQLException {
         DisasterWorkload workload = installation.workload;
         String[] topics = List.of(contexts).stream()
                 .map(context -> installation.namespace + ".events." + context)

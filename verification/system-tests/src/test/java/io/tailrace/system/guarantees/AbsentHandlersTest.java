@@ -19,7 +19,6 @@ import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -197,7 +196,7 @@ class AbsentHandlersTest {
     }
 
     private CommandExecutor startExecutor(Handlers handlers, MeterRegistry metrics) {
-        CommandExecutor executor = new CommandExecutor(pipeline.config(), handlers, metrics, Clock.systemUTC());
+        CommandExecutor executor = pipeline.newExecutor(handlers, metrics);
         executors.add(executor);
         executor.start();
         await().atMost(TIMEOUT).until(() -> executor.health().isReady());

@@ -17,7 +17,6 @@ import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
@@ -118,14 +117,12 @@ class AbsentTopicsTest {
 
     private CommandExecutor startApplication(TestPipeline pipeline) {
         pipeline.configure(settings -> settings.subscription(BillingHandler.BILLING, "*"));
-        CommandExecutor executor = new CommandExecutor(
-                pipeline.config(),
+        CommandExecutor executor = pipeline.newExecutor(
                 Handlers.builder()
                         .add(new BillingHandler())
                         .add(new EffectHandler())
                         .build(),
-                registry,
-                Clock.systemUTC());
+                registry);
         executor.start();
         return executor;
     }

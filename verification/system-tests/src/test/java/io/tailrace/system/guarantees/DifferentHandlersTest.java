@@ -2,7 +2,6 @@ package io.tailrace.system.guarantees;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.system.fixture.AliasHandler;
@@ -11,7 +10,6 @@ import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -66,10 +64,6 @@ class DifferentHandlersTest {
     }
 
     private static CommandExecutor executor(TestPipeline pipeline, String name) {
-        return new CommandExecutor(
-                pipeline.config(),
-                Handlers.of(new AliasHandler(Set.of(name))),
-                new SimpleMeterRegistry(),
-                Clock.systemUTC());
+        return pipeline.newExecutor(Handlers.of(new AliasHandler(Set.of(name))));
     }
 }

@@ -63,7 +63,7 @@ class SecondWaysTest {
                         .with("topics.partitions", "1")
                         .subscription(BILLING, "shop.*", "void.*"));
         pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-        executor = new CommandExecutor(pipeline.config(), HANDLERS, new SimpleMeterRegistry(), Clock.systemUTC());
+        executor = pipeline.newExecutor(HANDLERS);
         executor.start();
     }
 

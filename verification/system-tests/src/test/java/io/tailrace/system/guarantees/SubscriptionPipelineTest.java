@@ -28,7 +28,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -348,7 +347,7 @@ class SubscriptionPipelineTest {
 
     private static CommandExecutor startExecutor(MeterRegistry meters) {
         Handlers handlers = Handlers.builder().add(new BillingHandler()).build();
-        CommandExecutor member = new CommandExecutor(pipeline.config(), handlers, meters, Clock.systemUTC());
+        CommandExecutor member = pipeline.newExecutor(handlers, meters);
         member.start();
         return member;
     }

@@ -3,7 +3,6 @@ package io.tailrace.system.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.TimeWindow;
@@ -17,7 +16,6 @@ import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -41,8 +39,7 @@ class RerunTest {
         Handlers handlers = Handlers.builder().add(new BillingHandler()).build();
         try (TestPipeline pipeline = TestPipeline.migrated(
                         stack, settings -> settings.route("shop.*").subscription(BILLING, "shop.order"));
-                CommandExecutor executor = new CommandExecutor(
-                        pipeline.config(), handlers, new SimpleMeterRegistry(), Clock.systemUTC())) {
+                CommandExecutor executor = pipeline.newExecutor(handlers)) {
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             app.insertEvent("shop.order", "k", 0);
             executor.start();

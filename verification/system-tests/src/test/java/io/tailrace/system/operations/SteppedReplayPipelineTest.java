@@ -3,7 +3,6 @@ package io.tailrace.system.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
@@ -44,8 +43,7 @@ class SteppedReplayPipelineTest {
                                 .with("router.retry.max-attempts", "2")
                                 .subscription(BillingHandler.BILLING, "shop.order")
                                 .with("subscriptions.billing.retry.max-attempts", "1"));
-                CommandExecutor executor =
-                        new CommandExecutor(pipeline.config(), handlers, new SimpleMeterRegistry(), Clock.systemUTC());
+                CommandExecutor executor = pipeline.newExecutor(handlers);
                 ReplayJobs jobs = new ReplayJobs(pipeline.config(), pipeline.deadLetters(), Clock.systemUTC())) {
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             executor.start();

@@ -3,7 +3,6 @@ package io.tailrace.system.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
@@ -70,7 +69,7 @@ class StoppedKeysPipelineTest {
                 .add(new EffectHandler())
                 .add(new BillingHandler())
                 .build();
-        executor = new CommandExecutor(pipeline.config(), handlers, new SimpleMeterRegistry(), Clock.systemUTC());
+        executor = pipeline.newExecutor(handlers);
         executor.start();
     }
 

@@ -3,7 +3,6 @@ package io.tailrace.system.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
@@ -16,7 +15,6 @@ import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -238,11 +236,8 @@ class TopicChangesTest {
     }
 
     private void startExecutor() {
-        CommandExecutor executor = new CommandExecutor(
-                pipeline.config(),
-                Handlers.builder().add(new BillingHandler()).build(),
-                new SimpleMeterRegistry(),
-                Clock.systemUTC());
+        CommandExecutor executor = pipeline.newExecutor(
+                Handlers.builder().add(new BillingHandler()).build());
         executors.add(executor);
         executor.start();
         await().atMost(TIMEOUT)

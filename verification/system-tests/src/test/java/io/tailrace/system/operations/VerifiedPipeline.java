@@ -3,12 +3,10 @@ package io.tailrace.system.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.Part;
-import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Verdict;
@@ -77,8 +75,7 @@ final class VerifiedPipeline implements AutoCloseable {
         if (!parts.config().subscriptions().isEmpty()) {
             handlers.add(new BillingHandler());
         }
-        Part started =
-                new CommandExecutor(parts.config(), handlers.build(), new SimpleMeterRegistry(), Clock.systemUTC());
+        Part started = parts.newExecutor(handlers.build());
         executor = started;
         started.start();
         await().atMost(TIMEOUT).until(() -> started.health().isReady());

@@ -38,8 +38,7 @@ final class SetupRun {
                 SetupBroker broker = new SetupBroker(setup, programs);
                 broker.start(jars, data.resolve("kafka"));
                 kafka = broker.version();
-                try (SetupDeployment parts =
-                        new SetupDeployment(setup, programs, database, broker, data.resolve("state"))) {
+                try (SetupInstallation parts = new SetupInstallation(setup, database, broker, data)) {
                     runWorkload(new SetupWorkload(database, broker, parts), parts);
                 }
             }
@@ -74,7 +73,7 @@ final class SetupRun {
                         traits);
     }
 
-    private void runWorkload(SetupWorkload workload, SetupDeployment parts) throws Exception {
+    private void runWorkload(SetupWorkload workload, SetupInstallation parts) throws Exception {
         try {
             workload.run(setup);
         } catch (Exception | AssertionError failure) {

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.Health;
-import io.tailrace.contract.Part;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.system.fixture.SteeredHandlers;
 import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
@@ -36,11 +35,11 @@ final class SetupWorkload {
 
     private final SetupDatabase database;
     private final SetupBroker broker;
-    private final SetupDeployment parts;
+    private final SetupInstallation parts;
     private final SteeredHandlers handlers = new SteeredHandlers("sales.work", n -> n == 2);
     private final Set<String> expected = new HashSet<>();
 
-    SetupWorkload(SetupDatabase database, SetupBroker broker, SetupDeployment parts) {
+    SetupWorkload(SetupDatabase database, SetupBroker broker, SetupInstallation parts) {
         this.database = database;
         this.broker = broker;
         this.parts = parts;
@@ -55,9 +54,9 @@ final class SetupWorkload {
         handlers.beUnavailableOnce();
         migrate();
         parts.startExecutor(handlers.handlers());
-        Part engine = parts.startEngine();
+        parts.startEngine();
         parts.startRouter();
-        Part upkeep = parts.startUpkeep("0s");
+        parts.startUpkeep("0s");
         for (String key : List.of("a", "b", "c", "d", "broken")) {
             write(key, 10);
         }
@@ -66,14 +65,14 @@ final class SetupWorkload {
         // Upkeep verifies with the executor's rights.
         parts.runCli(RightsPage.EXECUTOR, "verify");
         runAsOperator("verify --resend");
-        parts.stop(upkeep);
+        parts.stopUpkeep();
         // Skipped for the setup that CI runs, to keep it short.
         if (!setup.kafka().equals(ServerSetup.BUILT_IN)) {
             runOperatorVerbs();
             migrate();
         }
         if (setup.has(SetupTrait.LOST_SLOT)) {
-            recover(engine);
+            recover();
         }
         cleanUp();
         awaitUntil("all parts are ready", () -> parts.health().stream().allMatch(Health::isReady));
@@ -152,8 +151,8 @@ final class SetupWorkload {
                 .noneMatch(line -> line.contains("unknown") && !line.startsWith("engine"));
     }
 
-    private void recover(Part engine) throws Exception {
-        parts.stop(engine);
+    private void recover() throws Exception {
+        parts.stopEngine();
         awaitUntil(
                 "the slot is dropped",
                 () -> !database.execute(

@@ -3,69 +3,68 @@ package io.tailrace.system.disaster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.cli.InProcessCli;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.parts.PartType;
+import io.tailrace.system.fixture.PipelineSettings;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.system.setups.RightsPage;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.EnumMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 
-/** The shop with engine, router and executor in this JVM. Verbs run with the roles of docs/run/rights.md. Not thread-safe. */
-final class Installation implements AutoCloseable {
+/**
+ * Runs a {@link TestPipeline} as an application embeds it, so that the executor has its upkeep. Verbs run with the roles
+ * of docs/run/rights.md. Not thread-safe.
+ */
+final class DisasterInstallation implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
-
-    private static final String CONFIG = """
-            namespace: %s
-            source: {host: 127.0.0.1, port: %s, database: shop, user: %s, sslmode: disable}
-            kafka: {bootstrap-servers: "%s"}
-            topics: {partitions: 2, replication: 1, min-insync-replicas: 1}
-            engine: {heartbeat-interval: 500ms}
-            router: {state-directory: "%s", retry: {base: 200ms, cap: 500ms}}
-            executor:
-              on-dead-letter: halt-key
-              retry: &retry {base: 200ms, cap: 500ms, max-attempts: 1000}
-            subscriptions:
-              billing: {events: ["sales.*"], from: %s, on-dead-letter: halt-key, retry: *retry}
-            http: {enabled: false}
-            """;
+    private static final String BILLING = "subscriptions." + DisasterWorkload.BILLING;
 
     final DisasterWorkload workload;
     final String namespace;
     final String bootstrapServers;
 
-    private final Path directory;
-    private final int port;
-    private final Map<PartType, Tailrace> parts = new EnumMap<>(PartType.class);
-
-    private String subscriptionStart = "latest";
+    private final TestPipeline pipeline;
 
     /** Migrates the database and starts no part. */
-    Installation(Path directory, Databases databases, String namespace, String bootstrapServers)
+    DisasterInstallation(Path directory, Databases databases, String namespace, String bootstrapServers)
             throws IOException, SQLException {
-        this.directory = directory;
-        this.port = databases.port();
         this.namespace = namespace;
         this.bootstrapServers = bootstrapServers;
-        this.workload = new DisasterWorkload(port);
+        this.workload = new DisasterWorkload(databases.port());
+        this.pipeline = TestPipeline.onOwnServers(
+                directory, settings(directory, namespace, databases.port(), bootstrapServers));
         workload.database.execute(
                 "CREATE ROLE shop_app", RightsPage.codeBlock("Roles"), RightsPage.codeBlock("Replication"));
-        InProcessCli.run("db migrate", config("postgres"));
+        pipeline.run("db migrate");
         workload.database.execute(RightsPage.codeBlock("Tables and functions"));
+    }
+
+    private static PipelineSettings settings(Path directory, String namespace, int port, String bootstrapServers) {
+        Map<String, Object> stopsKeys = Map.of("on-dead-letter", "halt-key", "retry.max-attempts", "1000");
+        return PipelineSettings.minimal(namespace, directory)
+                .servers(port, Databases.NAME, bootstrapServers)
+                .with("topics.partitions", "2")
+                .with("engine.heartbeat-interval", "500ms")
+                .retry("router", "200ms", "500ms")
+                .retry("executor", "200ms", "500ms")
+                .section("executor", stopsKeys)
+                .section(BILLING, Map.of("events", List.of("sales.*"), "from", "latest"))
+                .retry(BILLING, "200ms", "500ms")
+                .section(BILLING, stopsKeys);
     }
 
     static void awaitUntil(String description, Callable<Boolean> condition) {
@@ -78,71 +77,57 @@ final class Installation implements AutoCloseable {
     }
 
     /** Starts the parts that do not run, and waits until these are ready. */
-    void start() throws IOException {
-        List<PartType> stopped = List.of(PartType.values()).stream()
-                .filter(type -> !parts.containsKey(type))
-                .toList();
-        for (PartType type : stopped) {
-            launch(type);
-        }
-        for (PartType type : stopped) {
-            awaitState(type, Health.State.READY);
-        }
+    void start() {
+        List<PipelineStage> stopped = new ArrayList<>(List.of(PipelineStage.values()));
+        stopped.removeAll(pipeline.started());
+        stopped.forEach(this::launch);
+        stopped.forEach(stage -> awaitState(stage, Health.State.READY));
     }
 
-    void stop(PartType... types) {
-        for (PartType type : types) {
-            Tailrace part = parts.remove(type);
-            if (part != null) {
-                part.close();
-            }
-        }
+    void stop(PipelineStage... stages) {
+        List.of(stages).forEach(pipeline::stop);
     }
 
-    void awaitState(PartType type, Health.State state) {
-        awaitUntil(type + " is " + state, () -> health(type).state() == state);
+    void awaitState(PipelineStage stage, Health.State state) {
+        awaitUntil(stage + " is " + state, () -> health(stage).state() == state);
     }
 
-    Health health(PartType type) {
-        return Objects.requireNonNull(parts.get(type))
-                .health()
-                .values()
-                .iterator()
-                .next();
+    Health health(PipelineStage stage) {
+        return pipeline.health(stage);
     }
 
     /** Starts an engine that must refuse, and returns its reason. */
-    String engineRefusal() throws IOException {
+    String engineRefusal() {
         try {
-            launch(PartType.ENGINE);
-            awaitState(PartType.ENGINE, Health.State.FAILED);
-            return health(PartType.ENGINE).detail();
+            launch(PipelineStage.ENGINE);
+            awaitState(PipelineStage.ENGINE, Health.State.FAILED);
+            return health(PipelineStage.ENGINE).detail();
         } catch (StartRefused refused) {
             return String.valueOf(refused.getMessage());
         } finally {
-            stop(PartType.ENGINE);
+            stop(PipelineStage.ENGINE);
         }
     }
 
     /** Takes effect at the executor's next start. */
     void removeFromLatest() {
-        subscriptionStart = "earliest";
+        pipeline.configure(settings -> settings.with(BILLING + ".from", "earliest"));
     }
 
-    String run(String command) throws IOException {
+    String run(String command) {
         return run(command, 0);
     }
 
     /** Runs a command line that must end with this exit code, and returns its output. */
-    String run(String command, int exitCode) throws IOException {
+    String run(String command, int exitCode) {
         assertThat(command).startsWith("tailrace ");
         String arguments = command.substring("tailrace ".length());
-        return InProcessCli.run(
-                arguments, config(arguments.startsWith("engine ") ? "tailrace_engine" : "tailrace_operator"), exitCode);
+        String role = arguments.startsWith("engine ") ? "tailrace_engine" : "tailrace_operator";
+        return pipeline.run(settings -> settings.with("source.user", role), arguments, exitCode);
     }
 
-    List<DeadLetter> deadLetters(String channel) throws IOException {
-        return new DeadLetterAdmin(InProcessCli.readConfig(config("postgres"))).list(channel, DeadLetterFilter.ALL);
+    List<DeadLetter> deadLetters(String channel) {
+        return pipeline.deadLetters().list(channel, DeadLetterFilter.ALL);
     }
 
     /** Waits until each channel has exactly one dead letter of the key. */
@@ -160,7 +145,7 @@ final class Installation implements AutoCloseable {
     }
 
     /** Replays the dead letters of a key. Waits until reconcile has rewritten them, because a stale one does not run. */
-    void replay(String key) throws IOException, SQLException {
+    void replay(String key) throws SQLException {
         for (String channel : DisasterWorkload.CHANNELS) {
             String table = channel.equals(DisasterWorkload.COMMANDS) ? "internal_command" : "delivery";
             long revision = workload.database.number(
@@ -181,22 +166,37 @@ final class Installation implements AutoCloseable {
     public void close() {
         workload.stopLoad();
         workload.handlers.release();
-        stop(PartType.values());
+        pipeline.close();
     }
 
-    private void launch(PartType type) throws IOException {
-        parts.put(
-                type,
-                Tailrace.builder(InProcessCli.readConfig(config("postgres")))
-                        .parts(type)
-                        .handlers(workload.handlers.handlers())
-                        .start());
+    private void launch(PipelineStage stage) {
+        Tailrace started = Tailrace.builder(pipeline.config())
+                .parts(PartType.valueOf(stage.name()))
+                .handlers(workload.handlers.handlers())
+                .start();
+        pipeline.launch(stage, new EmbeddedPart(started));
     }
 
-    private Path config(String role) throws IOException {
-        return Files.writeString(
-                directory.resolve(role + ".yml"),
-                CONFIG.formatted(
-                        namespace, port, role, bootstrapServers, directory.resolve("state"), subscriptionStart));
+    /** An embedded Tailrace that runs a single part. */
+    private record EmbeddedPart(Tailrace tailrace) implements Part {
+
+        @Override
+        public String name() {
+            return tailrace.health().keySet().iterator().next();
+        }
+
+        /** Does nothing, because the builder has started the part. */
+        @Override
+        public void start() {}
+
+        @Override
+        public Health health() {
+            return tailrace.health().values().iterator().next();
+        }
+
+        @Override
+        public void close() {
+            tailrace.close();
+        }
     }
 }
