@@ -15,7 +15,6 @@ import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -246,16 +245,12 @@ class PodReplacementTest {
     }
 
     private void assertOnceAndInOrder(String table, List<String> delivered) throws SQLException {
-        try (Connection connection = stack.connect()) {
-            CommitHistory.Findings found = CommitHistory.of(
-                            connection, "SELECT id, ordering_key FROM " + table + " ORDER BY (payload->>'n')::int")
-                    .compare(delivered, id -> id);
-            System.out.println(table + ": " + delivered.size() + " delivered, "
-                    + found.missing().size() + " missing, "
-                    + found.duplicated().size() + " doubled, "
-                    + found.outOfOrder().size() + " out of order");
-            found.assertClean();
-        }
+        CommitHistory.Findings found = app.history(table).compare(delivered);
+        System.out.println(table + ": " + delivered.size() + " delivered, "
+                + found.missing().size() + " missing, "
+                + found.duplicated().size() + " doubled, "
+                + found.outOfOrder().size() + " out of order");
+        found.assertClean();
     }
 
     private void awaitReady(List<PodProcess> pods) {

@@ -6,12 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.CommandExecutor;
-import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.handler.Result;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.Replay;
+import io.tailrace.system.fixture.AliasHandler;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.EffectHandler;
 import io.tailrace.system.fixture.PipelineStage;
@@ -246,7 +245,8 @@ class CommandContentionTest {
                 .atMost(TIMEOUT)
                 .until(() ->
                         app.queryLong("SELECT count(*) FROM tailrace.pause WHERE name = '" + NEW_COMMAND + "'") == 1);
-        try (CommandExecutor newer = startExecutor(Clock.systemUTC(), new EffectHandler(), new NewReleaseHandler())) {
+        try (CommandExecutor newer =
+                startExecutor(Clock.systemUTC(), new EffectHandler(), new AliasHandler(Set.of(NEW_COMMAND)))) {
             await().atMost(TIMEOUT).until(() -> newer.health().isReady());
             awaitNewCommands("the new release completes the rows beside the old one", 30);
             insertNewCommands(31, 60);
@@ -286,22 +286,6 @@ class CommandContentionTest {
                 .until(() -> app.queryLong("SELECT count(*) FROM " + TestApplication.COMMANDS
                                 + " WHERE command_name = '" + NEW_COMMAND + "' AND status = 'COMPLETED'")
                         == completed);
-    }
-
-    /** Runs {@link EffectHandler} under the name that only the new release handles. */
-    private static final class NewReleaseHandler implements CommandHandler {
-
-        private final EffectHandler delegate = new EffectHandler();
-
-        @Override
-        public Set<String> names() {
-            return Set.of(NEW_COMMAND);
-        }
-
-        @Override
-        public Result handle(CommandContext command) throws Exception {
-            return delegate.handle(command);
-        }
     }
 
     private static CommandExecutor startExecutor(Clock clock, CommandHandler... handlers) {

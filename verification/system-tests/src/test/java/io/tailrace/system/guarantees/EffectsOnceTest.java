@@ -10,8 +10,6 @@ import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
-import io.tailrace.testkit.guarantees.CommitHistory;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.UUID;
@@ -77,14 +75,9 @@ class EffectsOnceTest {
                                 "SELECT count(*) FROM " + TestApplication.COMMANDS + " WHERE status = 'COMPLETED'")
                         == commands);
 
-        try (Connection connection = stack.connect()) {
-            CommitHistory.of(
-                            connection,
-                            "SELECT id, ordering_key FROM " + TestApplication.COMMANDS
-                                    + " ORDER BY (payload->>'n')::int")
-                    .compare(app.effects(), TestApplication.Effect::commandId)
-                    .assertClean();
-        }
+        app.history(TestApplication.COMMANDS)
+                .compare(app.effects(), TestApplication.Effect::commandId)
+                .assertClean();
         assertCompletedAtomically(commands);
         assertThat(app.queryLong("SELECT sum(attempts) FROM " + TestApplication.COMMANDS))
                 .as("only failures use attempts, except for a crash suspect that is killed again")

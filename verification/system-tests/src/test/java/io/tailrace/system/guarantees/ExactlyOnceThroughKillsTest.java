@@ -12,7 +12,6 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -106,36 +105,30 @@ class ExactlyOnceThroughKillsTest {
         }
         routed.awaitRows(markers);
 
-        try (Connection connection = stack.connect()) {
-            CommitHistory events = CommitHistory.of(connection, orderedRowsQuery(TestApplication.EVENTS));
-            CommitHistory commands = CommitHistory.of(connection, orderedRowsQuery(TestApplication.COMMANDS));
-            events.compare(
-                            routed.records().stream()
-                                    .filter(each -> each.topic().equals(pipeline.destination("shop")))
-                                    .toList(),
-                            TopicCollector.CollectedRecord::id)
-                    .assertClean();
-            commands.compare(
-                            routed.records().stream()
-                                    .filter(each -> each.topic()
-                                            .equals(pipeline.topics().commands()))
-                                    .toList(),
-                            TopicCollector.CollectedRecord::id)
-                    .assertClean();
-            events.compare(stack.reader().read(pipeline.topics().rawEvents()), ExactlyOnceThroughKillsTest::id)
-                    .assertClean();
-            commands.compare(stack.reader().read(pipeline.topics().rawCommands()), ExactlyOnceThroughKillsTest::id)
-                    .assertClean();
-        }
+        CommitHistory events = app.history(TestApplication.EVENTS);
+        CommitHistory commands = app.history(TestApplication.COMMANDS);
+        events.compare(
+                        routed.records().stream()
+                                .filter(each -> each.topic().equals(pipeline.destination("shop")))
+                                .toList(),
+                        TopicCollector.CollectedRecord::id)
+                .assertClean();
+        commands.compare(
+                        routed.records().stream()
+                                .filter(each ->
+                                        each.topic().equals(pipeline.topics().commands()))
+                                .toList(),
+                        TopicCollector.CollectedRecord::id)
+                .assertClean();
+        events.compare(stack.reader().read(pipeline.topics().rawEvents()), ExactlyOnceThroughKillsTest::id)
+                .assertClean();
+        commands.compare(stack.reader().read(pipeline.topics().rawCommands()), ExactlyOnceThroughKillsTest::id)
+                .assertClean();
         PerKeyOrderTest.assertSeqIncreases(routed.records());
     }
 
     private static String id(ConsumerRecord<?, ?> record) {
         return String.valueOf(TopicReader.header(record, "ce_id"));
-    }
-
-    private static String orderedRowsQuery(String table) {
-        return "SELECT id, ordering_key FROM " + table + " ORDER BY (payload->>'n')::int";
     }
 
     private void awaitMore(int rows) {

@@ -10,7 +10,6 @@ import io.tailrace.system.fixture.TopicCollector;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
-import io.tailrace.testkit.guarantees.CommitHistory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -68,19 +67,12 @@ class RolledBackRowsTest {
                                 "SELECT count(*) FROM " + TestApplication.COMMANDS + " WHERE status = 'COMPLETED'")
                         == commands);
 
-        try (Connection connection = stack.connect()) {
-            CommitHistory.of(
-                            connection,
-                            "SELECT id, ordering_key FROM " + TestApplication.EVENTS + " ORDER BY (payload->>'n')::int")
-                    .compare(routed.records(), TopicCollector.CollectedRecord::id)
-                    .assertClean();
-            CommitHistory.of(
-                            connection,
-                            "SELECT id, ordering_key FROM " + TestApplication.COMMANDS
-                                    + " ORDER BY (payload->>'n')::int")
-                    .compare(app.effects(), TestApplication.Effect::commandId)
-                    .assertClean();
-        }
+        app.history(TestApplication.EVENTS)
+                .compare(routed.records(), TopicCollector.CollectedRecord::id)
+                .assertClean();
+        app.history(TestApplication.COMMANDS)
+                .compare(app.effects(), TestApplication.Effect::commandId)
+                .assertClean();
         // Rolled-back rows must not appear in the internal topics either.
         String[] internalTopics = {
             pipeline.topics().rawEvents(),

@@ -18,7 +18,6 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TestSize;
 import io.tailrace.testkit.TopicReader;
-import io.tailrace.testkit.guarantees.CommitHistory;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -328,14 +327,9 @@ class DeadLetterPipelineTest {
                 last.add(app.insertEvent(context + ".last", context + key, BULK_ROWS + key));
             }
             routed.awaitRows(last);
-            try (Connection connection = stack.connect()) {
-                CommitHistory.of(
-                                connection,
-                                "SELECT id, ordering_key FROM " + TestApplication.EVENTS + " WHERE event_name LIKE '"
-                                        + context + ".%' ORDER BY (payload->>'n')::int")
-                        .compare(routed.records(), TopicCollector.CollectedRecord::id)
-                        .assertClean();
-            }
+            app.history(TestApplication.EVENTS, "event_name LIKE '" + context + ".%'")
+                    .compare(routed.records(), TopicCollector.CollectedRecord::id)
+                    .assertClean();
         }
         assertThat(pipeline.deadLetters().list("events", selectContext(context)).size())
                 .isZero();
