@@ -13,7 +13,7 @@
 
   <artifactId>postgres</artifactId>
   <name>Tailrace :: postgres</name>
-  <description>PostgreSQL connection setup and JDBC utilities.</description>
+  <description>PostgreSQL connection setup, JDBC utilities, and the JSON formats that several parts read.</description>
 
   <properties>
     <module.name>io.tailrace.postgres</module.name>
@@ -23,6 +23,10 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>contract</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>

@@ -36,14 +36,6 @@
       <artifactId>command-executor</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>embedded</artifactId>
       <scope>test</scope>

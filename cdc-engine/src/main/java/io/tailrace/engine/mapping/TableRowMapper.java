@@ -6,6 +6,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.source.MovedTables;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.util.Objects;
@@ -91,7 +92,9 @@ final class TableRowMapper {
         add(headers, HeaderName.TRACEPARENT, get(row, "traceparent"));
         Bytes customHeaders = get(row, "headers");
         if (customHeaders != null) {
-            RowHeaders.parse(customHeaders.utf8(), validation).forEach(headers::add);
+            HeadersColumn column = HeadersColumn.parse(customHeaders.utf8());
+            column.valid().forEach(headers::add);
+            column.problems().forEach(validation::addError);
         }
         add(headers, HeaderName.KIND, kindText);
         add(headers, HeaderName.SEQ, seq);

@@ -1,75 +1,43 @@
 package io.tailrace.executor.claim;
 
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.HeaderRules;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Converts an application's headers between a row's JSON column and Kafka headers. */
+/**
+ * Converts an application's headers to and from the JSON in which a {@link ClaimedRow} carries them. It applies no
+ * rules; {@link HeadersColumn} decides which headers a row may have.
+ */
 public final class CustomHeaders {
 
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final TypeReference<Map<String, String>> STRINGS = new TypeReference<>() {};
 
     private CustomHeaders() {}
 
-    /** Never throws: invalid and reserved headers are dropped, as they are when the row is captured. */
-    public static List<Headers.Entry> parse(@Nullable String json) {
-        List<Headers.Entry> entries = new ArrayList<>();
-        int bytes = 0;
-        for (Map.Entry<String, JsonNode> field : fields(json)) {
-            String key = field.getKey();
-            if (field.getValue().isTextual() && !key.isEmpty() && !HeaderName.isReserved(key)) {
-                Bytes value = Bytes.utf8(field.getValue().textValue());
-                bytes += Bytes.utf8(key).length() + value.length();
-                entries.add(new Headers.Entry(key, value));
-            }
-        }
-        return bytes > HeaderRules.MAX_BYTES ? List.of() : entries;
-    }
-
-    /** Returns why the engine refuses a row with these headers as malformed; empty if it accepts them. */
-    public static Optional<String> findProblem(@Nullable String json) {
-        if (json == null) {
-            return Optional.empty();
-        }
-        try (JsonParser parser = JSON.createParser(json)) {
-            JsonToken first = parser.nextToken();
-            if (first != JsonToken.START_OBJECT) {
-                return first == JsonToken.VALUE_NULL ? Optional.empty() : Optional.of(HeaderRules.NOT_AN_OBJECT);
-            }
-            HeaderRules rules = new HeaderRules();
-            Optional<String> problem = Optional.empty();
-            while (problem.isEmpty() && parser.nextToken() == JsonToken.FIELD_NAME) {
-                String name = parser.currentName();
-                problem = rules.add(name, parser.nextToken() == JsonToken.VALUE_STRING ? parser.getText() : null);
-            }
-            return problem;
-        } catch (IOException e) {
-            // The exception's message would quote row data.
-            return Optional.of("headers cannot be read: " + e.getClass().getSimpleName());
-        }
-    }
-
-    private static Iterable<Map.Entry<String, JsonNode>> fields(@Nullable String json) {
-        if (json == null) {
-            return List.of();
-        }
+    /**
+     * Returns every member of the object, however large. A handler must see all headers of an event's record, to which
+     * a producer's interceptor may have added some after the size was checked.
+     *
+     * @param json SQL NULL and JSON null both mean that there are no headers
+     * @throws IllegalArgumentException if the text is not an object, or a member is null or no scalar
+     */
+    public static Map<String, String> fromJson(@Nullable String json) {
         try {
-            return JSON.readTree(json).properties();
+            Map<String, String> headers = json == null ? null : JSON.readValue(json, STRINGS);
+            if (headers != null && headers.containsValue(null)) {
+                throw new IllegalArgumentException("a header is null");
+            }
+            return headers == null ? Map.of() : Map.copyOf(headers);
         } catch (JsonProcessingException e) {
-            return List.of();
+            throw new IllegalArgumentException("the headers are not a JSON object of strings", e);
         }
     }
 

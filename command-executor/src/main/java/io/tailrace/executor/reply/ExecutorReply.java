@@ -10,9 +10,9 @@ import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
-import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -261,7 +261,7 @@ public record ExecutorReply(
         replace(rowHeaders, HeaderName.CE_CORRELATIONID, row.origin().correlationId());
         replace(rowHeaders, HeaderName.CE_CAUSATIONID, row.origin().causationId());
         replace(rowHeaders, HeaderName.TRACEPARENT, row.origin().traceparent());
-        CustomHeaders.parse(row.headersJson()).forEach(header -> rowHeaders.add(header.key(), header.value()));
+        HeadersColumn.parse(row.headersJson()).valid().forEach(rowHeaders::add);
         return new ExecutorReply(due.key(), payload, rowHeaders.build(), null);
     }
 

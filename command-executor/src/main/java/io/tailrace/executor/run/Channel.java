@@ -3,7 +3,6 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
@@ -11,10 +10,10 @@ import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.CommandTable;
-import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.InboxTable;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.queue.RowTask;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.function.DoubleSupplier;
@@ -63,7 +62,10 @@ public record Channel(
         SecretPaths paths = handlers.isCommands() ? secrets.ofCommand(row.name()) : secrets.ofEvent(row.name());
         SecretMask mask = paths.isEmpty()
                 ? SecretMask.NONE
-                : paths.mask(row.payload(), row.contentType(), Headers.of(CustomHeaders.parse(row.headersJson())));
+                : paths.mask(
+                        row.payload(),
+                        row.contentType(),
+                        HeadersColumn.parse(row.headersJson()).toHeaders());
         return new FailurePolicy(
                 row, config.policyOf(row.name()), timeout, mask, conflicts, clock.instant(), jitter.getAsDouble());
     }

@@ -8,7 +8,6 @@ import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.ClaimedRow;
-import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.connection.HandlerErrorKind;
@@ -17,6 +16,7 @@ import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -186,7 +186,8 @@ record FailurePolicy(
 
     /** Applies the engine's check to a row that has reached its claim without passing the engine. */
     static Optional<RowDecision> ifMalformed(ClaimedRow row) {
-        return CustomHeaders.findProblem(row.headersJson())
+        return HeadersColumn.parse(row.headersJson()).problems().stream()
+                .findFirst()
                 .map(problem -> new RowDecision.MarkDead(0, Reason.MALFORMED, ErrorDetails.of("Malformed", problem)));
     }
 

@@ -1,8 +1,5 @@
 package io.tailrace.executor.run;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.client.Commands;
 import io.tailrace.client.Outbox;
 import io.tailrace.client.TailraceClient;
@@ -11,6 +8,7 @@ import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
@@ -26,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The context passed to a handler for one command or event. Confined to the handler's thread. */
 class HandlerContext implements CommandContext {
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final ClaimRequest request;
     private final ClaimedRow row;
@@ -134,14 +130,9 @@ class HandlerContext implements CommandContext {
 
     @Override
     public Map<String, String> headers() {
-        String json = row.headersJson();
-        if (json == null) {
-            return Map.of();
-        }
         try {
-            return Map.copyOf(JSON.readValue(json, new TypeReference<Map<String, String>>() {}));
-        } catch (JsonProcessingException e) {
-            // The router rejects such a row as malformed, but an operator may replay it unchanged.
+            return CustomHeaders.fromJson(row.headersJson());
+        } catch (IllegalArgumentException e) {
             throw new IllegalStateException("the headers of row " + id() + " are not an object of strings", e);
         }
     }

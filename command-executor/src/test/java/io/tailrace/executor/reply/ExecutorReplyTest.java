@@ -3,6 +3,7 @@ package io.tailrace.executor.reply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.HeaderRules;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
@@ -16,6 +17,7 @@ import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.queue.DueRecord;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -56,6 +58,22 @@ class ExecutorReplyTest {
         assertThat(headers.text("n")).as("non-string header value").isEmpty();
         assertThat(headers.text(HeaderName.CE_ID)).as("reserved").contains(ID.toString());
         assertThat(dead(requeued(null), row("{\"n\": 1}", null)).value()).isEqualTo(Bytes.utf8("{\"n\": 1}"));
+    }
+
+    @Test
+    void fillsInTheHeadersThatTheEngineWouldHaveCaptured() {
+        String large = "x".repeat(HeaderRules.MAX_BYTES);
+        assertThat(headerA("{\"a\":\"first\",\"a\":\"last\"}")).contains("first");
+        assertThat(headerA("{\"a\":\"first\",\"a\":1}")).contains("first");
+        assertThat(headerA("{\"a\":\"first\",\"a\":\"" + large + "\"}")).contains("first");
+        assertThat(headerA("{\"a\":\"" + large + "\",\"a\":\"last\"}")).isEmpty();
+        assertThat(headerA("{\"a\":\"\\ud800\"}")).isEmpty();
+        assertThat(headerA("{\"a\":" + large.repeat(8).replace('x', ' ') + "\"padded\"}"))
+                .isEmpty();
+    }
+
+    private static Optional<String> headerA(String column) {
+        return dead(requeued(null), row(null, column)).headers().text("a");
     }
 
     @Test

@@ -2,12 +2,14 @@ package io.tailrace.executor.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.header.HeaderRules;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RetryTime;
@@ -49,6 +51,15 @@ class FailurePolicyTest {
                 .isInstanceOfSatisfying(
                         RowDecision.MarkDead.class,
                         dead -> assertThat(dead.reason()).isEqualTo(Reason.RETRIES_EXHAUSTED));
+    }
+
+    @Test
+    void headersTooLongForTheEngineAreMalformedAtTheClaimToo() {
+        String padded = "{" + " ".repeat(8 * HeaderRules.MAX_BYTES) + "}";
+        ClaimedRow.Progress progress = row(0, OptionalInt.empty()).progress();
+        assertThat(FailurePolicy.ifMalformed(new ClaimedRow("ship", null, null, "", padded, Origin.NONE, progress, 0)))
+                .contains(new RowDecision.MarkDead(
+                        0, Reason.MALFORMED, ErrorDetails.of("Malformed", HeaderRules.TOO_LARGE)));
     }
 
     @Test

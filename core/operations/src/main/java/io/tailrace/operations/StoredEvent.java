@@ -4,6 +4,7 @@ import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -32,7 +33,13 @@ public record StoredEvent(Headers headers, @Nullable Bytes payload) {
         String json = row.getString("payload");
         byte[] binary = row.getBytes("payload_binary");
         Bytes payload = json != null ? Bytes.utf8(json) : binary == null ? null : Bytes.of(binary);
-        return StoredHeaders.read(row.getString("headers")).map(headers -> new StoredEvent(headers, payload));
+        return readHeaders(row.getString("headers")).map(headers -> new StoredEvent(headers, payload));
+    }
+
+    /** Returns the headers that the engine takes from the column, or empty if its JSON cannot be read. */
+    static Optional<Headers> readHeaders(@Nullable String json) {
+        HeadersColumn column = HeadersColumn.parse(json);
+        return column.isReadable() ? Optional.of(column.toHeaders()) : Optional.empty();
     }
 
     public int payloadBytes() {

@@ -1,9 +1,7 @@
 package io.tailrace.testing;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.payload.Payloads;
@@ -14,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Deserializes the JSON payload and headers of a row, and reports failures as assertion errors. */
 final class RowJson {
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private RowJson() {}
 
@@ -28,13 +24,11 @@ final class RowJson {
         }
     }
 
+    /** Also lists headers that make the row malformed, so that a test can find such a row and run it. */
     static Map<String, String> readHeaders(@Nullable String json) {
-        if (json == null) {
-            return Map.of();
-        }
         try {
-            return Map.copyOf(JSON.readValue(json, new TypeReference<Map<String, String>>() {}));
-        } catch (JsonProcessingException e) {
+            return CustomHeaders.fromJson(json);
+        } catch (IllegalArgumentException e) {
             throw new AssertionError("the row's headers must be a JSON object of strings", e);
         }
     }

@@ -14,6 +14,9 @@ import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 @RealParts
@@ -32,6 +35,26 @@ class MalformedCommandTest {
             TailraceTesting testing = TailraceTesting.on(connection, handlers);
 
             assertThat(testing.run(testing.scheduled().only().id()).reason()).contains(Reason.MALFORMED);
+        }
+    }
+
+    @Test
+    void jsonNullIsNotMalformedAndMeansNoHeaders(Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            Ownership ownership = Ownership.of(new Namespace(stack.namespace()), stack.database());
+            Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, ownership);
+            stack.execute(
+                    "INSERT INTO tailrace.internal_command (command_name, payload, headers) VALUES ('bill', '{}', 'null')");
+            connection.setAutoCommit(false);
+            List<Map<String, String>> seen = new ArrayList<>();
+            Handlers handlers = Handlers.of(CommandHandler.of("bill", Object.class, (any, command) -> {
+                seen.add(command.headers());
+                return Result.success();
+            }));
+            TailraceTesting testing = TailraceTesting.on(connection, handlers);
+
+            assertThat(testing.run(testing.scheduled().only().id()).reason()).isEmpty();
+            assertThat(seen).containsExactly(Map.of());
         }
     }
 }

@@ -125,9 +125,7 @@ public final class InboxEventLoader implements AutoCloseable {
         for (Map.Entry<String, HeaderName> each : ORIGIN_COLUMNS.entrySet()) {
             headers.putIfPresent(each.getValue(), row.getString(each.getKey()));
         }
-        stored.get().headers().entries().stream()
-                .filter(entry -> !HeaderName.isReserved(entry.key()))
-                .forEach(entry -> headers.add(entry.key(), entry.value()));
+        stored.get().headers().entries().forEach(entry -> headers.add(entry.key(), entry.value()));
         return Optional.of(new StoredEvent(headers.build(), payload));
     }
 }

@@ -163,9 +163,7 @@ final class TableRows {
         Sql.RowMapper<StoredEvent> content = found -> {
             StoredEvent stored = StoredEvent.of(found).orElse(new StoredEvent(Headers.empty(), null));
             Headers.Builder headers = headerColumns(found);
-            stored.headers().entries().stream()
-                    .filter(entry -> !HeaderName.isReserved(entry.key()))
-                    .forEach(entry -> headers.add(entry.key(), entry.value()));
+            stored.headers().entries().forEach(entry -> headers.add(entry.key(), entry.value()));
             row.channel(row.kind).step("Written to the table", time(found, "written"));
             return new StoredEvent(headers.build(), stored.payloadBytes() > max ? null : stored.payload());
         };

@@ -1,0 +1,81 @@
+package io.tailrace.postgres.format;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.tailrace.contract.header.HeaderRules;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The content of a row's {@code headers} column, which is a JSON object with string values. The engine, the executors
+ * and the operations all read the column here, so a row has the same headers whether it comes from the WAL or from its
+ * table.
+ *
+ * <p>The column is not parsed in SQL. PostgreSQL stores JSON that its own functions reject, such as an escaped NUL, and
+ * its error message would quote the value.
+ *
+ * @param valid the members that pass the {@link HeaderRules}, in the row's order. Of two with one name, the first
+ *     counts. There are none if they are too large together, or if the text cannot be read.
+ * @param problems why the row is malformed, in the order found. They name headers, and never quote a value.
+ * @param isReadable false if the JSON parser gave up, as it does on very deep nesting
+ */
+public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boolean isReadable) {
+
+    private static final JsonFactory JSON = new JsonFactory();
+
+    /** A longer text is too large even if every character is escaped. */
+    private static final int MAX_CHARS = 8 * HeaderRules.MAX_BYTES;
+
+    private static final HeadersColumn NONE = new HeadersColumn(Map.of(), List.of(), true);
+
+    /** Never throws. SQL NULL and JSON null both mean that the row has no headers. */
+    public static HeadersColumn parse(@Nullable String json) {
+        if (json == null) {
+            return NONE;
+        }
+        if (json.length() > MAX_CHARS) {
+            return refused(HeaderRules.TOO_LARGE);
+        }
+        List<String> problems = new ArrayList<>();
+        try (JsonParser parser = JSON.createParser(json)) {
+            JsonToken first = parser.nextToken();
+            if (first == JsonToken.START_OBJECT) {
+                return new HeadersColumn(readMembers(parser, problems), problems, true);
+            }
+            // Some ORMs write an unset JSON field as JSON null.
+            return first == JsonToken.VALUE_NULL ? NONE : refused(HeaderRules.NOT_AN_OBJECT);
+        } catch (IOException e) {
+            // The exception's message would quote row data.
+            problems.add("headers cannot be read: " + e.getClass().getSimpleName());
+            return new HeadersColumn(Map.of(), problems, false);
+        }
+    }
+
+    /** Returns the valid members as the headers of a record. */
+    public Headers toHeaders() {
+        Headers.Builder headers = Headers.builder();
+        valid.forEach(headers::add);
+        return headers.build();
+    }
+
+    private static HeadersColumn refused(String problem) {
+        return new HeadersColumn(Map.of(), List.of(problem), true);
+    }
+
+    private static Map<String, Bytes> readMembers(JsonParser parser, List<String> problems) throws IOException {
+        HeaderRules rules = new HeaderRules();
+        while (!rules.isTooLarge() && parser.nextToken() == JsonToken.FIELD_NAME) {
+            String name = parser.currentName();
+            String text = parser.nextToken() == JsonToken.VALUE_STRING ? parser.getText() : null;
+            parser.skipChildren();
+            rules.add(name, text).ifPresent(problems::add);
+        }
+        return rules.valid();
+    }
+}
