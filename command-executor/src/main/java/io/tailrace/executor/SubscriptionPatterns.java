@@ -7,6 +7,7 @@ import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.executor.consumer.PatternHandover;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
@@ -75,7 +76,7 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
                 new OperationsTopic(config.kafka(), config.topicNames().operations());
         this.group = config.namespace()
                 .executorGroup(subscription.name(), config.source().name());
-        this.prefix = "patterns/" + group + "/";
+        this.prefix = OperationsKey.PATTERNS.prefix(group);
         this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
         this.ownPatterns = String.join("\n", subscription.events());
         this.digest = UUID.nameUUIDFromBytes(ownPatterns.getBytes(StandardCharsets.UTF_8))

@@ -3,6 +3,7 @@ package io.tailrace.engine.mapping;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
 import java.util.Optional;
@@ -15,8 +16,6 @@ import java.util.Set;
  * @param maxBytes the largest record that the raw topics accept, including batch overhead
  */
 public record RecordSizeLimit(int maxBytes) {
-
-    private static final String OMITTED = "omitted";
 
     /** Batch overhead plus maximum record overhead; see DefaultRecordBatch and DefaultRecord in kafka-clients. */
     private static final int OVERHEAD_BYTES = 61 + 21;
@@ -59,7 +58,7 @@ public record RecordSizeLimit(int maxBytes) {
     private Headers markTooLarge(Headers headers, int bytes) {
         String message = "the record takes %d bytes, but the raw topic's limit is %d".formatted(bytes, maxBytes);
         return headers.toBuilder()
-                .put(HeaderName.PAYLOAD, OMITTED)
+                .put(PayloadForm.OMITTED)
                 .put(HeaderName.REASON, Reason.TOO_LARGE.text())
                 .put(HeaderName.ERROR_MESSAGE, message)
                 .build();
@@ -93,11 +92,7 @@ public record RecordSizeLimit(int maxBytes) {
     }
 
     public static boolean isPayloadOmitted(CapturedRecord record) {
-        return record.value() == null
-                && record.headers()
-                        .text(HeaderName.PAYLOAD)
-                        .filter(OMITTED::equals)
-                        .isPresent();
+        return record.value() == null && record.headers().has(PayloadForm.OMITTED);
     }
 
     static int sizeUpperBound(CapturedRecord record) {

@@ -3,6 +3,7 @@ package io.tailrace.engine.mapping;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
 
@@ -23,7 +24,7 @@ final class RowValidation {
             headers.add(
                     HeaderName.ERROR_MESSAGE.key(),
                     Bytes.utf8(ErrorDetails.truncate(firstError, ErrorDetails.MAX_MESSAGE_BYTES)));
-            headers.add(HeaderName.STAGE.key(), Bytes.utf8("capture"));
+            headers.add(HeaderName.STAGE.key(), Bytes.utf8(FailureStage.CAPTURE.text()));
         }
     }
 }

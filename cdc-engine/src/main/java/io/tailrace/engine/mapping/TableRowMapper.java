@@ -3,6 +3,7 @@ package io.tailrace.engine.mapping;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.source.MovedTables;
@@ -25,8 +26,8 @@ final class TableRowMapper {
     private static final Bytes SPEC_VERSION = Bytes.utf8("1.0");
     private static final Bytes JSON = Bytes.utf8("application/json");
     private static final Bytes OCTETS = Bytes.utf8("application/octet-stream");
-    private static final Bytes INLINE = Bytes.utf8("inline");
-    private static final Bytes NULL = Bytes.utf8("null");
+    private static final Bytes INLINE = Bytes.utf8(PayloadForm.INLINE.text());
+    private static final Bytes NULL = Bytes.utf8(PayloadForm.NULL.text());
     private static final Bytes EMPTY = Bytes.utf8("");
 
     private final CaptureSettings settings;

@@ -1,6 +1,7 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.schema.CapturedColumns;
 import java.math.BigDecimal;
 import java.sql.Connection;
@@ -41,7 +42,7 @@ public record MissingRows(Connection connection, TableNames tables) {
                   FROM %s c WHERE c.status = 'PENDING')
             SELECT json_build_object('schema', ?::text, 'act',
                        CASE WHEN c.place IS NOT NULL AND c.attempts = 0 AND c.last_error IS NOT NULL AND c.announced_at IS NULL
-                            THEN 'requeue' ELSE 'reschedule' END,
+                            THEN '%s' ELSE '%s' END,
                        'id', c.id, 'name', c.command_name, 'key', c.ordering_key, 'turn', c.turn, 'place', c.place, 'runAt', c.due)::text AS content,
                    c.row_xid, extract(epoch FROM clock_timestamp()) AS written
               FROM pending c LEFT JOIN told USING (id)
@@ -78,7 +79,10 @@ public record MissingRows(Connection connection, TableNames tables) {
      */
     public long readControlMessages(RowSink sink) throws SQLException {
         return read(
-                CONTROLS.formatted(tables.qualified(tables.internalCommand())),
+                CONTROLS.formatted(
+                        tables.qualified(tables.internalCommand()),
+                        ControlAction.REQUEUE.text(),
+                        ControlAction.RESCHEDULE.text()),
                 List.of("content"),
                 sink,
                 tables.schema());

@@ -10,6 +10,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
@@ -22,7 +23,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -91,13 +91,13 @@ final class DlqShowVerb extends Verb.WithOutput {
     private OutputRow row(DeadLetter letter, Optional<StoppedKey> stoppedKey, SecretPaths secrets) {
         Headers headers = secrets.redact(letter.headers());
         OutputRow row = DlqListVerb.row(letter, stoppedKey, true, true)
-                .with("payload", letter.payload().name().toLowerCase(Locale.ROOT));
+                .with("payload", letter.payload().text());
         if (output.isJson()) {
             row.with("headers", headers(headers));
         } else {
             headers.entries().forEach(entry -> row.with(entry.key(), formatHeader(entry)));
         }
-        if (payload && letter.payload() == DeadLetter.Payload.INLINE) {
+        if (payload && letter.payload() == PayloadForm.INLINE) {
             String type = headers.text(HeaderName.CONTENT_TYPE).orElse(null);
             row.with(
                     "value",

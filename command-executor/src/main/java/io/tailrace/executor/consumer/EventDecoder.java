@@ -9,6 +9,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.ClaimRequest;
@@ -93,9 +94,7 @@ public final class EventDecoder implements DueRecordDecoder {
 
     /** Adds the payload header, which routed records lack because their payload is always complete. */
     private static Headers withPayloadHeader(Headers headers, boolean hasValue) {
-        return headers.text(HeaderName.PAYLOAD).isPresent()
-                ? headers
-                : headers.with(HeaderName.PAYLOAD, hasValue ? "inline" : "null");
+        return headers.text(HeaderName.PAYLOAD).isPresent() ? headers : headers.with(PayloadForm.whole(hasValue));
     }
 
     /** Adds the location in the raw topic for a later dead letter, because a destination may have a shorter retention. */
@@ -133,7 +132,7 @@ public final class EventDecoder implements DueRecordDecoder {
 
     /** A replay lacks the secrets that were redacted in its dead letter. */
     private static boolean isIncomplete(Headers headers) {
-        return headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent()
+        return headers.has(PayloadForm.OMITTED)
                 || (isReplay(headers) && headers.entries().stream().anyMatch(entry -> entry.value() == null));
     }
 

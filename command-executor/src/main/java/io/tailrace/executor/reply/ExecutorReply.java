@@ -3,6 +3,8 @@ package io.tailrace.executor.reply;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
@@ -231,7 +233,7 @@ public record ExecutorReply(
                         HeaderName.ERROR_CLASS,
                         ErrorDetails.truncate(errorDetails.errorClass(), ErrorDetails.MAX_MESSAGE_BYTES))
                 .put(HeaderName.ERROR_MESSAGE, errorDetails.message())
-                .put(HeaderName.STAGE, "handler");
+                .put(HeaderName.STAGE, FailureStage.HANDLER.text());
     }
 
     private static void putInstant(Headers.Builder headers, HeaderName name, @Nullable Long millis) {
@@ -253,7 +255,7 @@ public record ExecutorReply(
         }
         Bytes payload = row.payload();
         Headers.Builder rowHeaders = headers.build().onlyKnown().toBuilder();
-        rowHeaders.put(HeaderName.CE_TYPE, row.name()).put(HeaderName.PAYLOAD, payload == null ? "null" : "inline");
+        rowHeaders.put(HeaderName.CE_TYPE, row.name()).put(PayloadForm.whole(payload != null));
         replace(rowHeaders, HeaderName.CONTENT_TYPE, payload == null ? null : row.contentType());
         replace(rowHeaders, HeaderName.CE_TENANTID, row.origin().tenantId());
         replace(rowHeaders, HeaderName.CE_USERID, row.origin().userId());
@@ -267,7 +269,7 @@ public record ExecutorReply(
 
     /** Such a record is complete even though it has no value. */
     private static boolean declaresNullPayload(DueRecord due) {
-        return due.headers().text(HeaderName.PAYLOAD).filter("null"::equals).isPresent();
+        return due.headers().has(PayloadForm.NULL);
     }
 
     private static void replace(Headers.Builder headers, HeaderName name, @Nullable String value) {

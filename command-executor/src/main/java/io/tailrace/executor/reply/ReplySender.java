@@ -9,6 +9,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.ExecutorConsumer;
@@ -167,7 +168,7 @@ public final class ReplySender implements AutoCloseable {
     private void handleFailure(RowTask task, ExecutorReply reply, Exception failure, Runnable onAcknowledged) {
         if (failure instanceof RecordTooLargeException && reply.value() != null) {
             // An oversized payload must not block its key. Omit it: the row still has it.
-            Headers headers = reply.headers().with(HeaderName.PAYLOAD, "omitted");
+            Headers headers = reply.headers().with(PayloadForm.OMITTED);
             produce(task, new ExecutorReply(reply.key(), null, headers, reply.peer()), onAcknowledged);
             return;
         }

@@ -7,6 +7,7 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
@@ -80,8 +81,7 @@ public record RawPayloadLoader(KafkaConfig kafka, String topic) {
                 && headers.text(HeaderName.CE_ID)
                         .filter(claim.id().toString()::equals)
                         .isPresent();
-        boolean isOmitted =
-                headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent();
+        boolean isOmitted = headers.has(PayloadForm.OMITTED);
         return sameEvent && !isOmitted
                 ? Optional.of(claim.withPayload(
                         record.value() == null ? null : Bytes.of(record.value()), CustomHeaders.toJson(headers)))

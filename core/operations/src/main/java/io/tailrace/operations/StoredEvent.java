@@ -1,9 +1,9 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -23,7 +23,7 @@ public record StoredEvent(Headers headers, @Nullable Bytes payload) {
     public static Optional<StoredEvent> of(ConsumerRecord<byte[], byte[]> record) {
         Headers headers = KafkaHeaders.fromKafka(record.headers());
         Bytes payload = record.value() == null ? null : Bytes.of(record.value());
-        return headers.text(HeaderName.PAYLOAD).equals(Optional.of("omitted"))
+        return headers.has(PayloadForm.OMITTED)
                 ? Optional.empty()
                 : Optional.of(new StoredEvent(headers.withoutDelivery(), payload));
     }

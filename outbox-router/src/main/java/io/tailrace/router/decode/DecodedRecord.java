@@ -3,6 +3,7 @@ package io.tailrace.router.decode;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import java.util.Optional;
@@ -67,9 +68,13 @@ public record DecodedRecord(
         return Math.max(0, record.headers().longValue(HeaderName.WAIT).orElse(0));
     }
 
-    /** The action of a control record; empty for other records. */
-    public String action() {
-        return record.headers().text(HeaderName.CONTROL).orElse("");
+    /** The action of a control record; empty for other records, and for an action of a newer release. */
+    public Optional<ControlAction> action() {
+        return record.headers().action();
+    }
+
+    public boolean asksTo(ControlAction action) {
+        return action().filter(action::equals).isPresent();
     }
 
     /** Whether the row waits for an operator or a deployment, and not for an instant. */

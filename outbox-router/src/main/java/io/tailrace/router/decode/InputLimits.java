@@ -4,6 +4,8 @@ import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import java.util.EnumSet;
@@ -41,14 +43,14 @@ public record InputLimits(int maxBytes) {
         if (bytes <= maxBytes) {
             return record;
         }
-        Headers.Builder headers = record.headers().toBuilder().put(HeaderName.PAYLOAD, "omitted");
+        Headers.Builder headers = record.headers().toBuilder().put(PayloadForm.OMITTED);
         if (record.headers().kind().filter(RELOADABLE_KINDS::contains).isEmpty()) {
             headers.put(HeaderName.REASON, Reason.TOO_LARGE.text())
                     .put(
                             HeaderName.ERROR_MESSAGE,
                             "the record has %d bytes, but this router's limit is %d: raise topics.max-message-bytes and restart the router"
                                     .formatted(bytes, maxBytes))
-                    .put(HeaderName.STAGE, "route");
+                    .put(HeaderName.STAGE, FailureStage.ROUTE.text());
         }
         return new RawRecord(record.topic(), record.partition(), record.offset(), record.key(), null, headers.build());
     }

@@ -9,6 +9,8 @@ import static io.tailrace.contract.header.HeaderName.WAIT;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
@@ -37,8 +39,6 @@ public final class RecordDecoder {
             RecordKind.EARLY, List.of(WAIT),
             RecordKind.DONE, List.of(TURN),
             RecordKind.DEAD, List.of(TURN)));
-
-    private static final String CAPTURE_STAGE = "capture";
 
     private final Set<RecordKind> kinds;
     private final boolean isRaw;
@@ -96,7 +96,8 @@ public final class RecordDecoder {
 
     /** Wraps a record whose processing hit a bug, so that it becomes a dead letter. */
     public static MalformedRecord internalError(RawRecord record, ErrorDetails bug) {
-        return new MalformedRecord(record, rowIdOf(record), Reason.TIMER_ERROR, bug, "route", readableSeq(record));
+        return new MalformedRecord(
+                record, rowIdOf(record), Reason.TIMER_ERROR, bug, FailureStage.ROUTE.text(), readableSeq(record));
     }
 
     private static Optional<String> validate(RawRecord record, RecordKind kind) {
@@ -151,13 +152,13 @@ public final class RecordDecoder {
      */
     private boolean isIncomplete(RawRecord record, RecordKind kind) {
         boolean isForExecutors = kinds.contains(RecordKind.DEAD);
-        boolean isTruncated = record.text(HeaderName.STAGE).equals(CAPTURE_STAGE)
+        boolean isTruncated = record.headers().failedAt(FailureStage.CAPTURE)
                 || (!isForExecutors
                         && record.headers()
                                 .reason()
                                 .filter(Reason.TOO_LARGE::equals)
                                 .isPresent()
-                        && record.text(HeaderName.PAYLOAD).equals("omitted"));
+                        && record.headers().has(PayloadForm.OMITTED));
         return (kind == RecordKind.REPLAY || kind == RecordKind.EVENT) && isTruncated;
     }
 
@@ -168,7 +169,7 @@ public final class RecordDecoder {
                 rowIdOf(record),
                 headers.reason().orElse(Reason.MALFORMED),
                 ErrorDetails.of(record.text(HeaderName.ERROR_CLASS), record.text(HeaderName.ERROR_MESSAGE)),
-                headers.text(HeaderName.STAGE).orElse(CAPTURE_STAGE),
+                headers.text(HeaderName.STAGE).orElse(FailureStage.CAPTURE.text()),
                 seqOf(record, kind).orElse(null));
     }
 
@@ -178,7 +179,7 @@ public final class RecordDecoder {
                 rowIdOf(record),
                 Reason.MALFORMED,
                 ErrorDetails.of("Malformed", problem),
-                "decode",
+                FailureStage.DECODE.text(),
                 readableSeq(record));
     }
 

@@ -6,6 +6,9 @@ import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
@@ -19,7 +22,6 @@ import io.tailrace.router.lane.LaneEventResult;
 import io.tailrace.router.lane.LaneRow;
 import io.tailrace.router.lane.WorkBudget;
 import io.tailrace.router.output.RouterRecords;
-import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.state.DueClock;
 import io.tailrace.router.state.DueEntry;
 import io.tailrace.router.state.DueIndex;
@@ -76,14 +78,15 @@ final class CommandFlow {
     Plan rejectAfterBug(DueEntry.Command command, ErrorDetails bug) {
         RawRecord record = command.record();
         Place seq = record.headers().place(HeaderName.SEQ).orElse(command.seq());
-        return reject(record, seq, Reason.TIMER_ERROR, bug, "timer");
+        return reject(record, seq, Reason.TIMER_ERROR, bug, FailureStage.TIMER.text());
     }
 
     private Plan scheduleOrReject(DecodedRecord command) {
         return task.decider
                 .validateCommandName(command)
                 .map(problem -> ErrorDetails.of(Reason.NAME_INVALID.text(), problem))
-                .map(error -> reject(command.record(), command.seq(), Reason.NAME_INVALID, error, RoutingDecider.STAGE))
+                .map(error ->
+                        reject(command.record(), command.seq(), Reason.NAME_INVALID, error, FailureStage.DECIDE.text()))
                 .orElseGet(() -> schedule(command, command.record(), command.notBefore(), false));
     }
 
@@ -107,7 +110,7 @@ final class CommandFlow {
         DueEntry.Command entry =
                 new DueEntry.Command(position, command.seq(), command.revision(), command.rowId(), record);
         // Dispatch an overdue row even if a higher revision is scheduled: a failover may have lost that revision.
-        boolean isOverdue = isChange && command.action().equals("wake");
+        boolean isOverdue = isChange && command.asksTo(ControlAction.WAKE);
         if (!isOverdue && task.dueIndex.isRedundant(entry, isChange)) {
             return Plan.NONE;
         }
@@ -153,11 +156,17 @@ final class CommandFlow {
     }
 
     private Plan onControl(DecodedRecord control) {
+        return control.action()
+                .map(action -> apply(action, control))
+                .orElseGet(() -> deadLetters.planUnknownAction(control));
+    }
+
+    private Plan apply(ControlAction action, DecodedRecord control) {
         Optional<Place> place = control.place();
-        return switch (control.action()) {
+        return switch (action) {
             // The row's status already prevents a run. On a lane, dispatch it now to unblock the key. Otherwise no
             // executor will see it again, so request the scrubbing of its secrets here.
-            case "cancel" ->
+            case CANCEL ->
                 place.map(at -> cancel(control, at))
                         .orElseGet(() -> withStopCheck(
                                 control,
@@ -167,14 +176,15 @@ final class CommandFlow {
                                         .map(Plan::send)
                                         .orElse(Plan.NONE)))
                         .then(unschedule(control));
-            case "reschedule", "run-now" ->
+            case RESCHEDULE, RUN_NOW ->
                 withStopCheck(control, reschedule(control, LaneEvent.Kind.RESCHEDULED, control.notBefore()));
             // The row is overdue in its table and appears to be lost.
-            case "wake" -> dispatchOverdue(control);
-            case "requeue" -> replay(control);
-            case "skip" -> place.map(at -> skip(control, at)).orElse(Plan.NONE);
-            case "run-event-now" -> resumeEvent(control);
-            default -> deadLetters.planUnknownAction(control);
+            case WAKE -> dispatchOverdue(control);
+            case REQUEUE -> replay(control);
+            case SKIP -> place.map(at -> skip(control, at)).orElse(Plan.NONE);
+            case RUN_EVENT_NOW -> resumeEvent(control);
+            // These come only on retry topics.
+            case DISCARD, FORGET -> deadLetters.planUnknownAction(control);
         };
     }
 
@@ -264,7 +274,7 @@ final class CommandFlow {
         if (kind == LaneEvent.Kind.REPLAYED) {
             headers.put(HeaderName.KIND, RecordKind.REPLAY.text());
         }
-        headers.put(HeaderName.SEQ, control.seq().text()).put(HeaderName.PAYLOAD, "omitted");
+        headers.put(HeaderName.SEQ, control.seq().text()).put(PayloadForm.OMITTED);
         LaneEvent event = new LaneEvent(kind, place, control.revision(), at, 0, 0, record.with(headers.build()));
         return task.lanes.prepare(lanes.laneOf(control), event, task.now());
     }

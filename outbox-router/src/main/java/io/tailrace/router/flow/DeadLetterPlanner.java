@@ -6,6 +6,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
@@ -51,7 +52,7 @@ final class DeadLetterPlanner {
     /** Plans the dead letter of a control record whose action comes from a newer release. */
     Plan planUnknownAction(DecodedRecord control) {
         String problem = "control action '%s' is not known to this release: upgrade the router and repeat the action"
-                .formatted(SafeText.of(control.action()));
+                .formatted(SafeText.of(control.record().text(HeaderName.CONTROL)));
         return planKeyedByOrigin(
                 control.record(), Reason.MALFORMED, ErrorDetails.of("UnknownAct", problem), control.seq());
     }
@@ -66,7 +67,7 @@ final class DeadLetterPlanner {
 
     /** Keyed by topic, partition and offset. Under the row's id it would replace the row's own dead letter. */
     private Plan planKeyedByOrigin(RawRecord record, Reason reason, ErrorDetails error, @Nullable Place seq) {
-        return plan(record, record.origin(), new DeadLetterCause(reason, 0, error, "control", seq));
+        return plan(record, record.origin(), new DeadLetterCause(reason, 0, error, FailureStage.CONTROL.text(), seq));
     }
 
     /** Deletes the dead letter of a row. */

@@ -7,6 +7,7 @@ import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
@@ -20,7 +21,6 @@ import io.tailrace.router.lane.WorkBudget;
 import io.tailrace.router.output.DeadLetterCause;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.output.RouterRecords;
-import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingDecision;
 import io.tailrace.router.state.LateReplayTracker;
 import java.time.Duration;
@@ -71,7 +71,7 @@ final class EventAttempts extends LaneFlow {
 
     /** Gives up an event for which its lane has no room. */
     Plan rejectOverflow(LaneKey lane, LaneRow row) {
-        return enqueueIfUnfinished(row, reject(lane, row, Reason.LANE_OVERFLOW, OVERFLOW, "lane"));
+        return enqueueIfUnfinished(row, reject(lane, row, Reason.LANE_OVERFLOW, OVERFLOW, FailureStage.LANE));
     }
 
     /** Puts an unfinished row on its lane. Behind other rows it has no timer of its own. */
@@ -90,7 +90,7 @@ final class EventAttempts extends LaneFlow {
     @Override
     public Optional<LaneEvent> dispatch(LaneKey lane, LaneRow row) {
         Attempt attempt = task.planOrReject(
-                () -> attemptStored(lane, row), bug -> reject(lane, row, Reason.TIMER_ERROR, bug, "timer"));
+                () -> attemptStored(lane, row), bug -> reject(lane, row, Reason.TIMER_ERROR, bug, FailureStage.TIMER));
         attempt.plan().execute(task.output, WorkBudget.NONE);
         return Optional.of(attempt.outcome());
     }
@@ -98,7 +98,7 @@ final class EventAttempts extends LaneFlow {
     private Attempt attemptStored(LaneKey lane, LaneRow row) {
         Reason rejectReason = row.status().rejectReason();
         if (rejectReason != null) {
-            return reject(lane, row, rejectReason, OVERFLOW, "lane");
+            return reject(lane, row, rejectReason, OVERFLOW, FailureStage.LANE);
         }
         Attempt attempt = STORED_DECODER
                 .decode(row.record())
@@ -124,8 +124,8 @@ final class EventAttempts extends LaneFlow {
             return retry(row, event, retry);
         }
         RoutingDecision.DeadLetter dead = (RoutingDecision.DeadLetter) decision;
-        DeadLetterCause cause =
-                new DeadLetterCause(dead.reason(), dead.attempts(), dead.error(), RoutingDecider.STAGE, event.seq());
+        DeadLetterCause cause = new DeadLetterCause(
+                dead.reason(), dead.attempts(), dead.error(), FailureStage.DECIDE.text(), event.seq());
         Attempt rejected = deadLetter(lane, row, event.rowId(), cause);
         Plan counted = rejected.plan().then(() -> task.metrics.recordAttempts(dead.attempts()));
         return new Attempt(counted, rejected.outcome(), rejected.waitsOn());
@@ -215,7 +215,7 @@ final class EventAttempts extends LaneFlow {
         Headers headers = record.headers();
         return record.with(RouterRecords.withError(headers.toBuilder(), retry.error())
                 .put(HeaderName.REASON, retry.cause().text())
-                .put(HeaderName.STAGE, RoutingDecider.STAGE)
+                .put(HeaderName.STAGE, FailureStage.DECIDE.text())
                 .put(HeaderName.ATTEMPT, retry.attempts())
                 .put(HeaderName.FAILED_AT, now)
                 .put(
@@ -247,10 +247,13 @@ final class EventAttempts extends LaneFlow {
         return enqueueIfUnfinished(row, deadLetter(lane, row, malformed.rowId(), DeadLetterCause.of(malformed, 1)));
     }
 
-    private Attempt reject(LaneKey lane, LaneRow row, Reason reason, ErrorDetails error, String stage) {
+    private Attempt reject(LaneKey lane, LaneRow row, Reason reason, ErrorDetails error, FailureStage stage) {
         String rowId = row.record().headers().text(HeaderName.CE_ID).orElseGet(row.record()::origin);
         return deadLetter(
-                lane, row, rowId, new DeadLetterCause(reason, row.status().attempts(), error, stage, row.place()));
+                lane,
+                row,
+                rowId,
+                new DeadLetterCause(reason, row.status().attempts(), error, stage.text(), row.place()));
     }
 
     private Attempt deadLetter(LaneKey lane, LaneRow row, String rowId, DeadLetterCause cause) {

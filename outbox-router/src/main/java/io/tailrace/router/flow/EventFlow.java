@@ -3,6 +3,7 @@ package io.tailrace.router.flow;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.RecordDecoder;
@@ -48,7 +49,7 @@ final class EventFlow {
 
     private Plan onControl(DecodedRecord control) {
         Plan plan = attempts.unblock(control, () -> {});
-        boolean deletesDeadLetter = control.action().equals("discard") && control.orderingKey() != null;
+        boolean deletesDeadLetter = control.asksTo(ControlAction.DISCARD) && control.orderingKey() != null;
         return deletesDeadLetter
                 ? plan.then(() -> lateReplays.recordDeadLetterRemoved(attempts.laneOf(control)))
                 : plan;

@@ -6,6 +6,8 @@ import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
@@ -68,7 +70,7 @@ abstract class LaneFlow implements RowDispatcher {
         Headers.Builder headers = Headers.builder();
         IDENTITY_HEADERS.forEach(
                 name -> headers.putIfPresent(name, record.headers().text(name).orElse(null)));
-        return record.withoutValue(headers.put(HeaderName.PAYLOAD, "omitted").build());
+        return record.withoutValue(headers.put(PayloadForm.OMITTED).build());
     }
 
     /**
@@ -78,8 +80,8 @@ abstract class LaneFlow implements RowDispatcher {
      * @param ifRemoved runs if the row leaves its lane
      */
     final Plan unblock(DecodedRecord control, Runnable ifRemoved) {
-        boolean discards = control.action().equals("discard");
-        if (!discards && !control.action().equals("skip")) {
+        boolean discards = control.asksTo(ControlAction.DISCARD);
+        if (!discards && !control.asksTo(ControlAction.SKIP)) {
             return deadLetters.planUnknownAction(control);
         }
         LaneKey lane = laneOf(control);
@@ -96,7 +98,7 @@ abstract class LaneFlow implements RowDispatcher {
             return Plan.run(() -> LOG.info(
                     "An operator's request to continue past a dead letter is ignored, because that"
                             + " row does not block its ordering key: act={} rowId={} key={} there={} state={}",
-                    control.action(),
+                    control.record().text(HeaderName.CONTROL),
                     rowId,
                     key,
                     SafeText.of(found),

@@ -2,6 +2,7 @@ package io.tailrace.router.flow;
 
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
+import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
@@ -35,8 +36,8 @@ abstract class RedeliveryFlow extends LaneFlow {
         OutgoingRecord record = task.planOrReject(
                 () -> rejectReason == null
                         ? redelivery(row)
-                        : RouterRecords.rejection(redelivery(row), rejectReason, OVERFLOW, "lane"),
-                bug -> RouterRecords.rejection(redelivery(row), Reason.TIMER_ERROR, bug, "timer"));
+                        : RouterRecords.rejection(redelivery(row), rejectReason, OVERFLOW, FailureStage.LANE.text()),
+                bug -> RouterRecords.rejection(redelivery(row), Reason.TIMER_ERROR, bug, FailureStage.TIMER.text()));
         dispatch(record).execute(task.output, WorkBudget.NONE);
         return Optional.empty();
     }

@@ -6,6 +6,8 @@ import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
@@ -103,7 +105,7 @@ final class ReplyFlow extends RedeliveryFlow {
                 && task.lanes.mustReject(lane, LaneRow.fresh(place, reply.record()), stopsKey(reply), task.now())) {
             OutgoingRecord row = RouterRecords.redelivery(
                     reply.record(), redeliveryTopic, RecordKind.REDELIVERY, place, reply.revision());
-            return dispatch(RouterRecords.rejection(row, Reason.LANE_OVERFLOW, OVERFLOW, "lane"));
+            return dispatch(RouterRecords.rejection(row, Reason.LANE_OVERFLOW, OVERFLOW, FailureStage.LANE.text()));
         }
         LaneChange change = task.lanes.prepare(lane, eventOf(reply, place), task.now());
         LaneEventResult result = change.result();
@@ -232,7 +234,7 @@ final class ReplyFlow extends RedeliveryFlow {
                 .put(HeaderName.CE_SOURCE, blocked.source())
                 .putIfPresent(HeaderName.CE_PARTITIONKEY, blocked.orderingKey())
                 .put(HeaderName.SEQ, new Place(blocked.seq().epoch(), 0).text())
-                .put(HeaderName.PAYLOAD, "omitted")
+                .put(PayloadForm.OMITTED)
                 .build());
         return Plan.send(RouterRecords.redelivery(blocker, redeliveryTopic, RecordKind.REDELIVERY, new Place(0, 0), 0));
     }
@@ -252,7 +254,7 @@ final class ReplyFlow extends RedeliveryFlow {
                 record.text(HeaderName.ERROR_MESSAGE),
                 record.text(HeaderName.ERROR_STACK));
         Reason reason = record.headers().reason().orElse(Reason.REJECTED);
-        String stage = record.headers().text(HeaderName.STAGE).orElse("handler");
+        String stage = record.headers().text(HeaderName.STAGE).orElse(FailureStage.HANDLER.text());
         return deadLetters.plan(
                 record, dead.rowId(), new DeadLetterCause(reason, dead.attempts(), error, stage, dead.seq()));
     }

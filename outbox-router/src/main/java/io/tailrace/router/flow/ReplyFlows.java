@@ -3,6 +3,7 @@ package io.tailrace.router.flow;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.router.lane.WorkBudget;
 import io.tailrace.router.output.OutgoingRecord;
@@ -134,7 +135,7 @@ final class ReplyFlows {
     /** Whether a record on the retry topic of events comes from {@code subscriptions forget}. */
     static boolean isForgetRequest(RawRecord record) {
         return record.is(RecordKind.CONTROL)
-                && record.text(HeaderName.CONTROL).equals("forget")
+                && record.text(HeaderName.CONTROL).equals(ControlAction.FORGET.text())
                 && Topics.isSubscriptionName(record.text(HeaderName.SUBSCRIPTION));
     }
 

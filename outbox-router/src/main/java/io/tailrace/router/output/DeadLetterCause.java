@@ -1,5 +1,6 @@
 package io.tailrace.router.output;
 
+import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reason, last error and attempt count that are recorded in a dead letter.
  *
- * @param stage the stage that failed, such as capture, decode, decide, timer or handler
+ * @param stage the text of a {@link FailureStage}, which may be one of a newer release
  * @param seq the row's place in its raw topic, which a replay keeps; null if unreadable
  */
 public record DeadLetterCause(

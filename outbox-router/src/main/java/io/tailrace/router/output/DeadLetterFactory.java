@@ -35,6 +35,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
@@ -102,7 +103,7 @@ public record DeadLetterFactory(String topic, DeadLetterFormat format) {
         if (fits(key, value, headers)) {
             return new OutgoingRecord(topic, key, value, headers);
         }
-        Headers claimCheck = headers.with(PAYLOAD, "omitted");
+        Headers claimCheck = headers.with(PayloadForm.OMITTED);
         return new OutgoingRecord(
                 topic, key, EMPTY, fits(key, EMPTY, claimCheck) ? claimCheck : minimalHeaders(claimCheck));
     }
@@ -163,7 +164,9 @@ public record DeadLetterFactory(String topic, DeadLetterFormat format) {
 
     /** Without the payload header, a null value means SQL NULL. The engine and executors always mark an omitted payload. */
     private static String payloadMarker(RawRecord record) {
-        return record.headers().text(PAYLOAD).orElse(record.value() == null ? "null" : "inline");
+        return record.headers()
+                .text(PAYLOAD)
+                .orElse(PayloadForm.whole(record.value() != null).text());
     }
 
     private static Headers limitDeliveryHeaders(Headers headers) {

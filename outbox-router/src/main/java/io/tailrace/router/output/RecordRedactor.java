@@ -6,7 +6,6 @@ import static io.tailrace.contract.header.HeaderName.CE_TYPE;
 import static io.tailrace.contract.header.HeaderName.CONTENT_TYPE;
 import static io.tailrace.contract.header.HeaderName.DESTINATION;
 import static io.tailrace.contract.header.HeaderName.KIND;
-import static io.tailrace.contract.header.HeaderName.PAYLOAD;
 import static io.tailrace.contract.header.HeaderName.SEQ;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.XID;
@@ -18,6 +17,7 @@ import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
@@ -59,13 +59,13 @@ public record RecordRedactor(
                 .put(DESTINATION, delivered.stream().map(OutgoingRecord::topic).collect(Collectors.joining(",")));
         Bytes payload = first.value();
         if (payload == null) {
-            return auditRecord(event, null, headers.put(PAYLOAD, "null"));
+            return auditRecord(event, null, headers.put(PayloadForm.NULL));
         }
         return paths.redact(payload, first.headers().text(CONTENT_TYPE).orElse(null))
-                .map(redacted -> auditRecord(event, redacted, headers.put(PAYLOAD, "inline")))
+                .map(redacted -> auditRecord(event, redacted, headers.put(PayloadForm.INLINE)))
                 // Redaction can enlarge the payload: null is longer than a digit.
                 .filter(copy -> copy.sizeOnWire() <= maxBytes)
-                .orElseGet(() -> auditRecord(event, null, headers.put(PAYLOAD, "omitted")));
+                .orElseGet(() -> auditRecord(event, null, headers.put(PayloadForm.OMITTED)));
     }
 
     private OutgoingRecord auditRecord(DecodedRecord event, @Nullable Bytes value, Headers.Builder headers) {
@@ -112,7 +112,7 @@ public record RecordRedactor(
                 .put(CE_SOURCE, row.source())
                 .put(KIND, RecordKind.DONE.text())
                 .put(SEQ, row.seq().text())
-                .put(PAYLOAD, "omitted");
+                .put(PayloadForm.OMITTED);
     }
 
     private OutgoingRecord scrubRequest(DecodedRecord row, String channel, Headers.Builder headers) {
@@ -127,7 +127,7 @@ public record RecordRedactor(
         }
         Headers.Builder headers = paths.redact(record.headers()).toBuilder();
         if (record.value() != null) {
-            headers.put(PAYLOAD, "omitted");
+            headers.put(PayloadForm.OMITTED);
         }
         return new RawRecord(record.topic(), record.partition(), record.offset(), record.key(), null, headers.build());
     }

@@ -21,6 +21,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
@@ -127,7 +128,7 @@ public final class RouterRecords {
                 .put(KIND, RecordKind.WAITING.text())
                 .put(ATTEMPT, attempts)
                 .put(NOT_BEFORE, notBefore)
-                .put(PAYLOAD, "omitted")
+                .put(PayloadForm.OMITTED)
                 .build();
         return new OutgoingRecord(topic, record.key(), null, headers);
     }
@@ -172,7 +173,7 @@ public final class RouterRecords {
                 .put(HeaderName.SEQ, message.seq().text())
                 .put(HeaderName.NOT_BEFORE, at);
         if (!hasPayload) {
-            headers.put(HeaderName.PAYLOAD, "omitted");
+            headers.put(PayloadForm.OMITTED);
         }
         return record.with(headers.build());
     }

@@ -37,9 +37,6 @@ public final class RoutingDecider {
     /** How long a row waits for the first check of its destination before it is tried again. */
     static final long RECHECK_DELAY_MILLIS = 10;
 
-    /** Value of {@code tailrace-stage} for failures found here. */
-    public static final String STAGE = "decide";
-
     private static final int MAX_CACHED_NAMES = 4_096;
 
     private final BoundedCache<String, RowName.Verdict> eventNames = new BoundedCache<>(MAX_CACHED_NAMES);

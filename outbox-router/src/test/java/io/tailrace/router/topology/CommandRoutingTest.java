@@ -93,6 +93,17 @@ class CommandRoutingTest {
         }
     }
 
+    @Test
+    void actionsOfTheRetryTopicsAreUnknownOnTheRawTopic() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            driver.sendControl("discard", "a", "k", 1, null, null);
+            driver.sendControl("forget", "a", "k", 1, null, null);
+            assertThat(driver.read(COMMANDS_DLQ))
+                    .extracting(letter -> letter.text(HeaderName.ERROR_CLASS))
+                    .containsExactly("UnknownAct", "UnknownAct");
+        }
+    }
+
     /** The action is keyed by its origin, so it does not replace the row's own dead letter. */
     @Test
     void unknownActionBecomesDeadLetter() {

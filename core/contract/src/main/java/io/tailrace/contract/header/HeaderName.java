@@ -1,5 +1,8 @@
 package io.tailrace.contract.header;
 
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PayloadForm;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +45,7 @@ public enum HeaderName {
     /** Transaction id of the row, 32 bits as in the WAL. */
     XID("tailrace-xid"),
     KIND("tailrace-kind"),
-    /** The action of a control record, such as {@code cancel}. */
+    /** The {@link ControlAction} of a control record. */
     CONTROL("tailrace-control"),
     /** The subscription to which a control record applies. */
     SUBSCRIPTION("tailrace-subscription"),
@@ -61,14 +64,14 @@ public enum HeaderName {
     ERROR_MESSAGE("tailrace-error-message"),
     /** In dead letters only. */
     ERROR_STACK("tailrace-error-stack"),
-    /** Which step failed: capture, decode, decide, publish, handler. */
+    /** The {@link FailureStage} at which the row failed. */
     STAGE("tailrace-stage"),
     /** The intended destination topic; on the audit feed, the actual one. */
     DESTINATION("tailrace-destination"),
     ORIGIN_TOPIC("tailrace-origin-topic"),
     ORIGIN_PARTITION("tailrace-origin-partition"),
     ORIGIN_OFFSET("tailrace-origin-offset"),
-    /** How the record value represents the payload: {@code inline}, {@code null} or {@code omitted}. */
+    /** The {@link PayloadForm} of the record. */
     PAYLOAD("tailrace-payload"),
     REPLAY_ID("tailrace-replay-id"),
     REPLAY_COUNT("tailrace-replay-count"),

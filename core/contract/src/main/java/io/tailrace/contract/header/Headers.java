@@ -1,7 +1,10 @@
 package io.tailrace.contract.header;
 
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
@@ -102,6 +105,23 @@ public final class Headers {
         return text(HeaderName.REASON).flatMap(Reason::of);
     }
 
+    public Optional<ControlAction> action() {
+        return text(HeaderName.CONTROL).flatMap(ControlAction::of);
+    }
+
+    public Optional<PayloadForm> payloadForm() {
+        return text(HeaderName.PAYLOAD).flatMap(PayloadForm::of);
+    }
+
+    /** Whether the record declares this form. False if it declares none, or an unknown one. */
+    public boolean has(PayloadForm form) {
+        return payloadForm().filter(form::equals).isPresent();
+    }
+
+    public boolean failedAt(FailureStage stage) {
+        return text(HeaderName.STAGE).filter(stage.text()::equals).isPresent();
+    }
+
     /** Parses a header of the form {@code <epoch>:<offset>}. */
     public Optional<Place> place(HeaderName name) {
         return text(name).flatMap(Place::parse);
@@ -120,6 +140,10 @@ public final class Headers {
     /** Returns a copy with the header set, replacing any previous values. */
     public Headers with(HeaderName name, String value) {
         return toBuilder().put(name, value).build();
+    }
+
+    public Headers with(PayloadForm form) {
+        return with(HeaderName.PAYLOAD, form.text());
     }
 
     public Headers without(HeaderName name) {
@@ -219,6 +243,10 @@ public final class Headers {
         /** Sets the header to a decimal number. */
         public Builder put(HeaderName name, long value) {
             return put(name, Long.toString(value));
+        }
+
+        public Builder put(PayloadForm form) {
+            return put(HeaderName.PAYLOAD, form.text());
         }
 
         /** Sets the header; does nothing if the value is null. */

@@ -1,4 +1,4 @@
-/** Value types for a record's metadata: kind, sequence number, origin and failure reason. */
+/** Value types for a record's metadata: kind, action, payload form, sequence number, origin and failure. */
 @NullMarked
 package io.tailrace.contract.record;
 

@@ -8,6 +8,7 @@ import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,7 +76,7 @@ public record GroupOffsetInitializer(
     private static final String INITIALIZED = "begun";
 
     /** The full key is {@code begun/<group>/<topic>}. Neither name can contain a slash. */
-    private static final String KEY_PREFIX = "begun/";
+    private static final String KEY_PREFIX = OperationsKey.BEGUN.prefix();
 
     /** The longest router transaction, with a margin for clock skew. */
     private static final Duration MAX_TRANSACTION_DURATION = Duration.ofMinutes(1);

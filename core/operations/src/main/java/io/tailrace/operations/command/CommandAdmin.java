@@ -4,6 +4,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
@@ -71,7 +72,7 @@ public final class CommandAdmin {
             given AS (
                 UPDATE %1$s c SET status = 'CANCELLED', completed_at = clock_timestamp(), hold = NULL, halts = false
                 FROM taken WHERE c.id = taken.id AND c.status = 'DEAD' AND (? OR NOT c.halts) RETURNING c AS command)
-            SELECT CASE WHEN (g.command).ordering_key IS NOT NULL THEN %2$s('cancel', g.command) END FROM given g""";
+            SELECT CASE WHEN (g.command).ordering_key IS NOT NULL THEN %2$s('%3$s', g.command) END FROM given g""";
 
     private final OperatorDatabase database;
     private final TableNames tables;
@@ -255,7 +256,7 @@ public final class CommandAdmin {
      *     row
      */
     public ActionResult cancelDead(UUID id, boolean unblockKey) {
-        String sql = CANCEL_DEAD.formatted(table, tables.qualified("emit_control"));
+        String sql = CANCEL_DEAD.formatted(table, tables.qualified("emit_control"), ControlAction.CANCEL.text());
         boolean isCancelled = change(
                 "cancelling a dead command",
                 connection ->

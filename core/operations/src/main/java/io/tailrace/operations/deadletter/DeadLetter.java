@@ -6,6 +6,8 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.OperatorDatabase;
@@ -41,15 +43,6 @@ public record DeadLetter(
         implements LetterFields {
 
     private static final int MAX_SUMMARY_LENGTH = 300;
-
-    /** Whether the record value contains the row's payload. */
-    public enum Payload {
-        INLINE,
-        /** The row has no payload. */
-        NULL,
-        /** The payload is too large or has secrets. It remains in the table, and for a while in the raw topic. */
-        OMITTED
-    }
 
     /**
      * Returns a stable id that is unique even if several rows share a row id. It consists of the row id and a digest
@@ -184,38 +177,34 @@ public record DeadLetter(
         return headers.intValue(HeaderName.REPLAY_COUNT).orElse(0);
     }
 
-    public Payload payload() {
-        return switch (headers.text(HeaderName.PAYLOAD).orElse("inline")) {
-            case "null" -> Payload.NULL;
-            case "omitted" -> Payload.OMITTED;
-            default -> Payload.INLINE;
-        };
+    /** An omitted payload remains in the table, and for a while in the raw topic. An unknown form counts as inline. */
+    public PayloadForm payload() {
+        return headers.payloadForm().orElse(PayloadForm.INLINE);
     }
 
     /** Whether the original could not be parsed, so that the headers may be incomplete. */
     public boolean isMalformedRow() {
         return (Reason.of(reason()).filter(Reason.MALFORMED::equals).isPresent()
                         // For a command, the executor that rejects the row overwrites the stage.
-                        && (channel.equals(Topics.COMMANDS)
-                                || text(HeaderName.STAGE).equals("capture")))
+                        && (channel.equals(Topics.COMMANDS) || headers.failedAt(FailureStage.CAPTURE)))
                 || isControlRecord();
     }
 
     /** Whether this is an action or reply that the router could not parse, rather than a row. */
     public boolean isControlRecord() {
-        return text(HeaderName.STAGE).equals("control");
+        return headers.failedAt(FailureStage.CONTROL);
     }
 
     /** Whether even the headers were too large, so that only the identifying ones were kept. */
     public boolean hasTruncatedHeaders() {
         // A row with a payload always has a content type.
-        return payload() == Payload.OMITTED
+        return payload() == PayloadForm.OMITTED
                 && headers.text(HeaderName.CONTENT_TYPE).isEmpty();
     }
 
     /** Whether the payload or the value of a secret header was omitted. */
     boolean hasOmittedData() {
-        return payload() == Payload.OMITTED || headers.entries().stream().anyMatch(entry -> entry.value() == null);
+        return payload() == PayloadForm.OMITTED || headers.entries().stream().anyMatch(entry -> entry.value() == null);
     }
 
     public boolean isFromSubscription() {

@@ -6,6 +6,7 @@ import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import java.time.Duration;
@@ -58,7 +59,7 @@ public final class DiscardLog {
     }
 
     private void add(ConsumerRecord<byte[], byte[]> record) {
-        String prefix = "cleared/" + channel + "/";
+        String prefix = OperationsKey.CLEARED.prefix(channel);
         String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
         if (!key.startsWith(prefix) || record.value() == null) {
             return;

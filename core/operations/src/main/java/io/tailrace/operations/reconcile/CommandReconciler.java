@@ -3,6 +3,7 @@ package io.tailrace.operations.reconcile;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.operations.DueOrder;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.postgres.Sql;
@@ -31,7 +32,7 @@ final class CommandReconciler {
 
     /** The router dispatches a woken command at once, so one that is not due is only scheduled. Reads no payload. */
     private static final String SEND = """
-            SELECT %1$s(CASE WHEN o.place IS NULL AND o.run_at > clock_timestamp() THEN 'reschedule' ELSE 'wake' END,
+            SELECT %1$s(CASE WHEN o.place IS NULL AND o.run_at > clock_timestamp() THEN '%3$s' ELSE '%4$s' END,
                 json_populate_record(NULL::%2$s, row_to_json(o)))
             FROM unnest(?::uuid[]) WITH ORDINALITY AS f (id, n),
                 LATERAL (SELECT r.id, r.command_name, r.ordering_key, r.turn, r.place, r.not_before, r.run_at
@@ -56,12 +57,14 @@ final class CommandReconciler {
             return counts;
         }
 
+        String send = SEND.formatted(
+                tables.qualified("emit_control"), table, ControlAction.RESCHEDULE.text(), ControlAction.WAKE.text());
         return database.call("sending commands again", connection -> {
             connection.setAutoCommit(false);
             for (List<UUID> batch : UnfinishedRows.batches(rows.ids(), BATCH_ROWS)) {
                 Array ids = Sql.array(connection, "uuid", batch, id -> id);
                 Sql.run(connection, RAISE_REVISIONS.formatted(table, UnfinishedRows.NEW_REVISION), ids);
-                Sql.run(connection, SEND.formatted(tables.qualified("emit_control"), table), ids);
+                Sql.run(connection, send, ids);
                 connection.commit();
             }
             return counts;

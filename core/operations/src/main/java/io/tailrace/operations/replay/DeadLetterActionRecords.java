@@ -5,8 +5,11 @@ import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.SyncProducer;
@@ -50,7 +53,8 @@ final class DeadLetterActionRecords {
      * removal must use this method.
      */
     List<ProducerRecord<byte[], byte[]>> clear(DeadLetter letter, String detail) {
-        ProducerRecord<byte[], byte[]> auditRecord = auditRecord(letter, "cleared", "cleared (" + detail + ")");
+        ProducerRecord<byte[], byte[]> auditRecord =
+                auditRecord(letter, OperationsKey.CLEARED.prefix(), "cleared (" + detail + ")");
         KafkaHeaders.toKafka(DiscardLog.headersOf(letter)).forEach(auditRecord.headers()::add);
         return hasSecrets(letter) && !letter.isFromSubscription()
                 ? List.of(tombstone(letter), auditRecord, scrubRequest(letter))
@@ -70,7 +74,7 @@ final class DeadLetterActionRecords {
                 .put(HeaderName.CE_SOURCE, letter.source())
                 .put(HeaderName.KIND, RecordKind.DONE.text())
                 .put(HeaderName.SEQ, letter.headers().text(HeaderName.SEQ).orElse("0:0"))
-                .put(HeaderName.PAYLOAD, "omitted");
+                .put(PayloadForm.OMITTED);
         if (letter.channel().equals(Topics.COMMANDS)) {
             headers.put(
                     HeaderName.TURN, letter.headers().longValue(HeaderName.TURN).orElse(0));
@@ -88,28 +92,28 @@ final class DeadLetterActionRecords {
                         && headers.text(HeaderName.CE_SOURCE).isPresent()
                         && headers.place(HeaderName.SEQ).isPresent();
         return mayStopKey
-                ? Stream.concat(clear(letter, detail).stream(), Stream.of(controlRecord(letter, "discard")))
+                ? Stream.concat(clear(letter, detail).stream(), Stream.of(controlRecord(letter, ControlAction.DISCARD)))
                         .toList()
                 : clear(letter, detail);
     }
 
     /** Asks the router to unblock the key. The dead letter is kept. */
     List<ProducerRecord<byte[], byte[]>> skip(DeadLetter letter) {
-        return List.of(controlRecord(letter, "skip"), skipAudit(letter));
+        return List.of(controlRecord(letter, ControlAction.SKIP), skipAudit(letter));
     }
 
     ProducerRecord<byte[], byte[]> skipAudit(DeadLetter letter) {
-        return auditRecord(letter, "skipped", "skipped");
+        return auditRecord(letter, "skipped/", "skipped");
     }
 
     /**
      * Builds a control record, which is ordered with the key's replays. It unblocks the key only if the row is the
      * stopped head of its lane.
      */
-    private ProducerRecord<byte[], byte[]> controlRecord(DeadLetter letter, String action) {
+    private ProducerRecord<byte[], byte[]> controlRecord(DeadLetter letter, ControlAction action) {
         Headers headers = letter.headers().withoutDelivery().toBuilder()
                 .put(HeaderName.KIND, RecordKind.CONTROL.text())
-                .put(HeaderName.CONTROL, action)
+                .put(HeaderName.CONTROL, action.text())
                 // The revision at which a subscription's event failed. Routed events have none.
                 .put(
                         HeaderName.TURN,
@@ -124,12 +128,12 @@ final class DeadLetterActionRecords {
 
     /** Records who replayed a command, because neither its row nor its later records show that. */
     ProducerRecord<byte[], byte[]> requeueAudit(DeadLetter letter) {
-        return auditRecord(letter, "requeue", "requeue asked for");
+        return auditRecord(letter, "requeue/", "requeue asked for");
     }
 
     /** Builds an audit record. Its key is unique, so compaction keeps it. */
-    private ProducerRecord<byte[], byte[]> auditRecord(DeadLetter letter, String action, String description) {
-        String key = "%s/%s/%s/%s".formatted(action, letter.channel(), letter.key(), request.id());
+    private ProducerRecord<byte[], byte[]> auditRecord(DeadLetter letter, String keyPrefix, String description) {
+        String key = "%s%s/%s/%s".formatted(keyPrefix, letter.channel(), letter.key(), request.id());
         String why = request.why().isEmpty() ? "" : " why=" + request.why();
         String line = "%s: of=%s row=%s reason=%s by=%s%s"
                 .formatted(description, letter.channel(), letter.rowId(), letter.reason(), request.operator(), why);
@@ -139,9 +143,8 @@ final class DeadLetterActionRecords {
     private ProducerRecord<byte[], byte[]> replayRecord(DeadLetter letter) {
 
         // A dead letter without a payload has an empty value, because null is a tombstone. Restore the null.
-        byte[] value = letter.payload() != DeadLetter.Payload.INLINE
-                ? null
-                : letter.value().array();
+        byte[] value =
+                letter.payload() != PayloadForm.INLINE ? null : letter.value().array();
         return toRetry(letter, value, replayHeaders(letter));
     }
 

@@ -11,6 +11,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
@@ -148,7 +149,7 @@ final class PayloadRestorer implements AutoCloseable {
     }
 
     private Optional<DeadLetter> restore(DeadLetter letter, StoredEvent event) {
-        boolean hasNoPayload = letter.payload() == DeadLetter.Payload.NULL;
+        boolean hasNoPayload = letter.payload() == PayloadForm.NULL;
         Bytes payload = hasNoPayload ? letter.value() : event.payload();
         if (payload == null || refusal(letter, payload.length()).isPresent()) {
             return Optional.empty();
@@ -161,7 +162,7 @@ final class PayloadRestorer implements AutoCloseable {
                 .forEach(entry ->
                         headers.add(entry.key(), entry.value() == null ? stored.get(entry.key()) : entry.value()));
         // The capture failure is resolved, so remove the stage. The reason stays until the row succeeds.
-        headers.put(HeaderName.PAYLOAD, hasNoPayload ? "null" : "inline").remove(HeaderName.STAGE);
+        headers.put(PayloadForm.whole(!hasNoPayload)).remove(HeaderName.STAGE);
         return Optional.of(letter.with(headers.build(), payload));
     }
 

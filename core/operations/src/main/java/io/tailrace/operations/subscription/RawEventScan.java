@@ -9,6 +9,7 @@ import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.OperationFailedException;
@@ -173,7 +174,7 @@ public final class RawEventScan implements AutoCloseable {
                     || !isSubscribed(headers)) {
                 continue;
             }
-            if (headers.text(HeaderName.PAYLOAD).filter("omitted"::equals).isPresent()) {
+            if (headers.has(PayloadForm.OMITTED)) {
                 omitted++;
             } else {
                 // If events share an id, the inbox lets only the first run.

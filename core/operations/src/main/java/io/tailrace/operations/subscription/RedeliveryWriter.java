@@ -5,6 +5,8 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.StoredEvent;
@@ -64,14 +66,14 @@ public final class RedeliveryWriter implements AutoCloseable {
                 .put(HeaderName.SEQ, row.place().text())
                 .put(HeaderName.PLACE, row.place().text())
                 .put(HeaderName.TURN, row.revision())
-                .put(HeaderName.PAYLOAD, event.isEmpty() ? "omitted" : payload == null ? "null" : "inline")
+                .put(event.isEmpty() ? PayloadForm.OMITTED : PayloadForm.whole(payload != null))
                 .put(HeaderName.ORIGIN_TOPIC, config.topicNames().rawEvents())
                 .put(HeaderName.ORIGIN_PARTITION, row.rawPartition())
                 .put(HeaderName.ORIGIN_OFFSET, row.rawOffset());
         if (event.isEmpty() && !row.isDead()) {
             headers.put(HeaderName.KIND, RecordKind.BURY.text())
                     .put(HeaderName.REASON, Reason.ROW_GONE.text())
-                    .put(HeaderName.STAGE, "upkeep")
+                    .put(HeaderName.STAGE, FailureStage.UPKEEP.text())
                     .put(HeaderName.ERROR_CLASS, "RowGone")
                     .put(HeaderName.ERROR_MESSAGE, "neither the raw topic nor the outbox has the event any more");
         }

@@ -13,6 +13,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
@@ -186,7 +187,7 @@ public final class SubscriptionCleaner {
     private List<ProducerRecord<byte[], byte[]>> requests(int partitions) {
         Headers headers = Headers.builder()
                 .put(HeaderName.KIND, RecordKind.CONTROL.text())
-                .put(HeaderName.CONTROL, "forget")
+                .put(HeaderName.CONTROL, ControlAction.FORGET.text())
                 .put(HeaderName.SUBSCRIPTION, name)
                 .build();
         String topic = topics.retry(Topics.EVENTS);

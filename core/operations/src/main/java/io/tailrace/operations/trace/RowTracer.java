@@ -15,6 +15,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
@@ -267,8 +268,8 @@ public final class RowTracer {
         private void addLetter(DeadLetter letter) {
             RowFacts row =
                     row(letter.source(), letter.channel().equals(Topics.COMMANDS) ? Topics.COMMANDS : Topics.EVENTS);
-            row.copies.add(new StoredEvent(
-                    letter.headers(), letter.payload() == DeadLetter.Payload.INLINE ? letter.value() : null));
+            row.copies.add(
+                    new StoredEvent(letter.headers(), letter.payload() == PayloadForm.INLINE ? letter.value() : null));
             RowFacts.Channel facts = row.channel(letter.channel());
             State state = facts.progress.state() == State.UNKNOWN ? State.DEAD : facts.progress.state();
             // The letter of a replayed command remains until the router removes it.

@@ -6,6 +6,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.progress.KafkaProgress;
@@ -18,6 +19,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -28,6 +30,11 @@ import java.util.stream.Stream;
  * statement follows an index. Thread-safe.
  */
 final class TableRows {
+
+    private static final Map<String, String> PAUSE_CAUSES = Map.of(
+            PauseKind.PAUSED.text(), "by an operator",
+            PauseKind.BROKEN.text(), "by its circuit breaker",
+            PauseKind.MISSING.text(), "no executor has a handler");
 
     static final int MAX_KEYS = 1_000;
 
@@ -210,12 +217,7 @@ final class TableRows {
 
     private static RowProgress progress(ResultSet row) throws SQLException {
         State state = State.valueOf(row.getString("state"));
-        String pause = switch (state == State.PAUSED ? text(row, "pause") : "") {
-            case "paused" -> "by an operator";
-            case "broken" -> "by its circuit breaker";
-            case "missing" -> "no executor has a handler";
-            default -> "";
-        };
+        String pause = state == State.PAUSED ? PAUSE_CAUSES.getOrDefault(text(row, "pause"), "") : "";
         boolean isTimed = state == State.RUNNING || state == State.SCHEDULED || state == State.RETRYING;
         Optional<Instant> until = isTimed ? time(row, "until") : Optional.empty();
         String detail = state.isDead() ? text(row, "reason") : pause;

@@ -2,6 +2,7 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.operations.DueOrder;
 import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.postgres.Sql;
@@ -37,7 +38,7 @@ public final class OverdueCommands extends OverdueTable {
      * uses, to avoid reading the payload. Uses the id index.
      */
     private static final String WAKE = """
-            SELECT o.status, %1$s('wake', json_populate_record(NULL::%2$s, row_to_json(o)))
+            SELECT o.status, %1$s('%3$s', json_populate_record(NULL::%2$s, row_to_json(o)))
             FROM unnest(?::uuid[], ?::bigint[]) WITH ORDINALITY AS f (id, version, n),
                 LATERAL (SELECT r.status, r.id, r.command_name, r.ordering_key, r.turn, r.place, r.not_before, r.run_at
                     FROM %2$s r WHERE r.id = f.id AND r.xmin::text::bigint = f.version FOR UPDATE SKIP LOCKED) o
@@ -62,7 +63,7 @@ public final class OverdueCommands extends OverdueTable {
                 new SqlFragments(
                         "id", "%1$s.ordering_key", DUE, WAITS.replace("<pause>", names.qualified("pause")), "true"),
                 List.of());
-        this.wake = WAKE.formatted(names.qualified("emit_control"), table);
+        this.wake = WAKE.formatted(names.qualified("emit_control"), table, ControlAction.WAKE.text());
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.tailrace.operations.verify;
 
 import io.tailrace.broker.topic.PatternHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
 import java.util.Comparator;
@@ -51,8 +52,8 @@ final class SubscriptionHistory {
         this.redeliveryTopic = redeliveryTopic;
         this.sincePrefix = PatternHistory.prefix(subscription.name(), source);
         this.subscription = subscription;
-        this.patternsPrefix = "patterns/" + group + "/";
-        this.begunPrefix = "begun/" + group + "/";
+        this.patternsPrefix = OperationsKey.PATTERNS.prefix(group);
+        this.begunPrefix = OperationsKey.BEGUN.prefix(group);
         this.latest = subscription.events();
     }
 

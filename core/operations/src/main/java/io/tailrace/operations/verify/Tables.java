@@ -4,6 +4,7 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PauseKind;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.StandbyNames;
 import io.tailrace.postgres.moved.MovedTableCheck;
@@ -68,14 +69,15 @@ final class Tables {
                       FROM (SELECT relid FROM pg_partition_tree(?::regclass) UNION SELECT ?::regclass) tree) leaves (pages)""";
 
     /** The first reason that applies. The last condition uses the partial index on key and place. */
-    private static final String STATES = """
+    private static final String STATES =
+            """
             WITH paused AS MATERIALIZED (SELECT name, kind FROM %5$s)
             SELECT r.%1$s, r.status, r.xmin::text::bigint, r.place IS NOT NULL, r.announced_at IS NOT NULL,
                    CASE WHEN r.status <> 'PENDING' THEN ''
                         WHEN r.hold IS NOT NULL THEN
                              CASE (SELECT p.kind FROM paused p WHERE p.name = r.hold)
-                                  WHEN 'missing' THEN 'for a handler to be deployed'
-                                  WHEN 'broken' THEN 'for a circuit breaker to close'
+                                  WHEN '<missing>' THEN 'for a handler to be deployed'
+                                  WHEN '<broken>' THEN 'for a circuit breaker to close'
                                   ELSE 'for a pause to end' END || '. For the name, see: tailrace %6$s paused'
                         WHEN r.claimed_until >= clock_timestamp() THEN 'for an external handler to finish'
                         WHEN %2$s
@@ -84,7 +86,7 @@ final class Tables {
                                         AND (h.status = 'PENDING' OR h.halts))
                              THEN 'for an earlier row of the same key'
                         ELSE '' END
-              FROM %3$s r WHERE r.%1$s = ANY (?)""";
+              FROM %3$s r WHERE r.%1$s = ANY (?)""".replace("<missing>", PauseKind.MISSING.text()).replace("<broken>", PauseKind.BROKEN.text());
 
     private static final String NEVER_DUE = "greatest(r.run_at, r.not_before) = 'infinity' THEN 'without a due time'";
 

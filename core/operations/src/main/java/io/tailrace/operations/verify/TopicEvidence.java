@@ -14,6 +14,7 @@ import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
@@ -271,7 +272,7 @@ final class TopicEvidence {
                 if (!look.isFirst()) {
                     destinations.addRecorded(key.substring(RecordedDestinations.PREFIX.length()), record.timestamp());
                 }
-            } else if (key.startsWith("cleared/")) {
+            } else if (key.startsWith(OperationsKey.CLEARED.prefix())) {
                 addDiscard(key.split("/", -1), record);
             } else {
                 String value = Bytes.of(record.value()).utf8();

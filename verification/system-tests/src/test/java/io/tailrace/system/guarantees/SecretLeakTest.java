@@ -9,6 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
@@ -264,7 +265,7 @@ class SecretLeakTest {
                 .atMost(TIMEOUT)
                 .until(() -> pipeline.deadLetters().find(channel, row.toString()), Optional::isPresent)
                 .orElseThrow();
-        assertThat(letter.payload()).isEqualTo(DeadLetter.Payload.OMITTED);
+        assertThat(letter.payload()).isEqualTo(PayloadForm.OMITTED);
     }
 
     /**

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.Replay;
@@ -156,7 +157,7 @@ class UnusualRowsTest {
         UUID command = insertCommand("k", "{\"n\":7" + " ".repeat(200_000) + "}");
         DeadLetter letter = awaitDeadLetter(Topics.EVENTS, event);
         assertThat(letter.reason()).isEqualTo("too-large");
-        assertThat(letter.payload()).isEqualTo(DeadLetter.Payload.OMITTED);
+        assertThat(letter.payload()).isEqualTo(PayloadForm.OMITTED);
         awaitDelivery(pipeline.destination("big"), after);
         assertThat(awaitDeadLetter(Topics.COMMANDS, command).reason()).isEqualTo("too-large");
 
@@ -189,7 +190,7 @@ class UnusualRowsTest {
                         found -> found.filter(each -> each.replayCount() == 1).isPresent())
                 .orElseThrow();
         assertThat(again.reason()).isEqualTo("too-large");
-        assertThat(again.payload()).isEqualTo(DeadLetter.Payload.INLINE);
+        assertThat(again.payload()).isEqualTo(PayloadForm.INLINE);
         assertThat(again.errorMessage()).contains(pipeline.destination("big") + " accepts at most 65536 bytes");
         setTopicConfig(pipeline.destination("big"), "max.message.bytes", Integer.toString(1 << 20));
         await("the router has noticed the new limit")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.Replay;
@@ -146,7 +147,7 @@ class LiveRouterChangesTest {
     void reloadsRoutesAndIgnoresInvalidFile() throws Exception {
         String payload = "{ \"card\":\"47\\u00311\" ,\"total\":1.50e2}";
         UUID vaulted = insert("vault.opened", "v", payload, "{\"api-key\":\"s3cret\"}");
-        assertThat(awaitDeadLetter(vaulted).payload()).isEqualTo(DeadLetter.Payload.OMITTED);
+        assertThat(awaitDeadLetter(vaulted).payload()).isEqualTo(PayloadForm.OMITTED);
         stack.execute("DELETE FROM tailrace.outbox WHERE id = '" + vaulted + "'");
 
         Map<String, String> both =

@@ -2,12 +2,20 @@ package io.tailrace.system.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.FailureStage;
+import io.tailrace.contract.record.PauseKind;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -21,6 +29,16 @@ class ProtocolRuleTest {
     /** The command line and the console are left out: they have verbs and buttons named like the protocol's words. */
     private static final List<String> DIRECTORIES =
             List.of("core", "cdc-engine", "outbox-router", "command-executor", "integrations/testing");
+
+    /** By class, the literals that only look like a word of the protocol. */
+    private static final Map<String, Set<String>> OTHER_MEANINGS = Map.of(
+            "JsonRedactor", Set.of("null"), // JSON's null
+            "SecretPaths", Set.of("null"),
+            "RecordKind", Set.of("control"), // A kind, not the stage
+            "DeadLetterAdmin", Set.of("skip", "discard"), // Verbs in an error message
+            "RouterTopology", Set.of("lane"), // A store
+            "SubscriptionConfig", Set.of("missing"), // A component
+            "Upkeep", Set.of("upkeep")); // A part
 
     private static final List<Source> SOURCES = new ArrayList<>();
 
@@ -51,5 +69,45 @@ class ProtocolRuleTest {
                         .map(Source::name))
                 .as("classes that parse a row's headers; use HeadersColumn")
                 .containsExactly("HeadersColumn");
+    }
+
+    @Test
+    void eachWordIsSpelledOnlyInItsEnum() {
+        List<String> copies = new ArrayList<>();
+        copies.addAll(copies(ControlAction.class, ControlAction::text));
+        copies.addAll(copies(PayloadForm.class, PayloadForm::text));
+        copies.addAll(copies(FailureStage.class, FailureStage::text));
+        copies.addAll(copies(PauseKind.class, PauseKind::text));
+        copies.addAll(copies(OperationsKey.class, OperationsKey::prefix));
+        assertThat(copies).as("literals that repeat a word of the protocol").isEmpty();
+    }
+
+    /** The texts of kinds and reasons are everyday words, so this looks at how their headers are used. */
+    @Test
+    void noHeaderWithAnEnumIsSetOrComparedByALiteral() {
+        String header = "\\b(KIND|CONTROL|PAYLOAD|STAGE|REASON)(\\.key\\(\\))?";
+        String literal = "(,\\s*(Bytes\\.utf8\\()?|\\)\\s*\\.(equals|filter|orElse)\\((Optional\\.of\\()?)\"[a-z]";
+        assertThat(SOURCES.stream()
+                        .filter(source -> source.has(header + literal))
+                        .map(Source::name))
+                .as("use RecordKind, ControlAction, PayloadForm, FailureStage or Reason")
+                .isEmpty();
+    }
+
+    /** Finds Java literals, and SQL literals within them. */
+    private static <E extends Enum<E>> List<String> copies(Class<E> type, Function<E, String> text) {
+        List<String> found = new ArrayList<>();
+        for (E constant : type.getEnumConstants()) {
+            String word = text.apply(constant);
+            for (Source source : SOURCES) {
+                if ((source.text().contains('"' + word + '"') || source.text().contains("'" + word + "'"))
+                        && !source.name().equals(type.getSimpleName())
+                        && !OTHER_MEANINGS.getOrDefault(source.name(), Set.of()).contains(word)) {
+                    found.add("%s has '%s': use %s.%s"
+                            .formatted(source.name(), word, type.getSimpleName(), constant.name()));
+                }
+            }
+        }
+        return found;
     }
 }
