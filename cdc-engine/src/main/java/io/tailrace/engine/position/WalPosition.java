@@ -1,9 +1,8 @@
 package io.tailrace.engine.position;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.postgres.format.Lsn;
+import io.tailrace.postgres.format.PositionJson;
+import io.tailrace.postgres.format.PositionJson.Field;
 
 /**
  * The point in the WAL up to which a source's rows have been published to Kafka. It is committed in the same Kafka
@@ -43,8 +42,6 @@ public record WalPosition(
     public static final long UNKNOWN_LSN = 0;
 
     public static final int FIRST_EPOCH = 1;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * The ids of the publication and raw topics for which a position is valid. They reveal an object that was recreated
@@ -248,50 +245,52 @@ public record WalPosition(
 
     /** Serializes the position as JSON, with LSNs in PostgreSQL's text format. */
     public String toJson() {
-        ObjectNode json = JSON.createObjectNode();
-        json.put("systemId", systemId);
-        json.put("timeline", timeline);
-        json.put("slot", slot);
-        json.put("epoch", epoch);
-        json.put("lsnCommit", Lsn.format(commitLsn));
-        json.put("txId", txId);
-        json.put("lsn", Lsn.format(lsn));
-        json.put("index", index);
+        PositionJson json = new PositionJson();
+        json.put(Field.SYSTEM_ID, systemId);
+        json.put(Field.TIMELINE, timeline);
+        json.put(Field.SLOT, slot);
+        json.put(Field.EPOCH, epoch);
+        json.putLsn(Field.COMMIT_LSN, commitLsn);
+        json.put(Field.TX_ID, txId);
+        json.putLsn(Field.LSN, lsn);
+        json.put(Field.INDEX, index);
         if (!resourceIds.equals(ResourceIds.UNKNOWN)) {
-            json.put("publicationId", resourceIds.publication());
-            json.put("rawEventsId", resourceIds.rawEvents());
-            json.put("rawCommandsId", resourceIds.rawCommands());
+            json.put(Field.PUBLICATION_ID, resourceIds.publication());
+            json.put(Field.RAW_EVENTS_ID, resourceIds.rawEvents());
+            json.put(Field.RAW_COMMANDS_ID, resourceIds.rawCommands());
         }
         if (!resourceIds.publicationVersion().isEmpty()) {
-            json.put("publicationVersion", resourceIds.publicationVersion());
+            json.put(Field.PUBLICATION_VERSION, resourceIds.publicationVersion());
         }
         if (!resourceIds.refusal().isEmpty()) {
-            json.put("refusal", resourceIds.refusal());
+            json.put(Field.REFUSAL, resourceIds.refusal());
         }
         if (rowsLsn != UNKNOWN_LSN) {
-            json.put("lsnRows", Lsn.format(rowsLsn));
+            json.putLsn(Field.ROWS_LSN, rowsLsn);
         }
         if (history.readUpToMs != 0) {
-            json.put("readUpToMs", history.readUpToMs);
+            json.put(Field.READ_UP_TO_MS, history.readUpToMs);
         }
         if (history.openSinceMs != 0) {
-            json.put("openSinceMs", history.openSinceMs);
+            json.put(Field.OPEN_SINCE_MS, history.openSinceMs);
         }
         if (history.lastCommitMicros != 0) {
-            json.put("lastCommitMicros", history.lastCommitMicros);
+            json.put(Field.LAST_COMMIT_MICROS, history.lastCommitMicros);
         }
         if (history.serverStartMicros != 0) {
-            json.put("serverStartMicros", history.serverStartMicros);
+            json.put(Field.SERVER_START_MICROS, history.serverStartMicros);
         }
         if (history.unreadableUpTo != UNKNOWN_LSN) {
-            json.put("unreadableUpTo", Lsn.format(history.unreadableUpTo));
+            json.putLsn(Field.UNREADABLE_UP_TO, history.unreadableUpTo);
         }
         RowLocation row = history.beforeFailover;
         if (!row.equals(RowLocation.NONE)) {
-            json.putObject("beforeFailover")
-                    .put("txId", row.txId)
-                    .put("lsn", Lsn.format(row.lsn))
-                    .put("index", row.index);
+            json.put(
+                    Field.BEFORE_FAILOVER,
+                    new PositionJson()
+                            .put(Field.TX_ID, row.txId)
+                            .putLsn(Field.LSN, row.lsn)
+                            .put(Field.INDEX, row.index));
         }
         return json.toString();
     }
@@ -302,52 +301,39 @@ public record WalPosition(
      * @throws IllegalArgumentException if the text is not a valid position
      */
     public static WalPosition parse(String text) {
-        try {
-            JsonNode json = JSON.readTree(text);
-            return new WalPosition(
-                    required(json, "systemId").asText(),
-                    required(json, "timeline").asInt(),
-                    required(json, "slot").asText(),
-                    required(json, "epoch").asInt(),
-                    Lsn.parse(required(json, "lsnCommit").asText()),
-                    required(json, "txId").asLong(),
-                    Lsn.parse(required(json, "lsn").asText()),
-                    required(json, "index").asInt(),
-                    Lsn.parse(json.path("lsnRows").asText("0/0")),
-                    new ReadHistory(
-                            json.path("readUpToMs").asLong(),
-                            json.path("openSinceMs").asLong(),
-                            row(json.path("beforeFailover")),
-                            json.path("lastCommitMicros").asLong(),
-                            json.path("serverStartMicros").asLong(),
-                            Lsn.parse(json.path("unreadableUpTo").asText("0/0"))),
-                    new ResourceIds(
-                            json.path("publicationId").asText(""),
-                            json.path("rawEventsId").asText(""),
-                            json.path("rawCommandsId").asText(""),
-                            json.path("publicationVersion").asText(""),
-                            json.path("refusal").asText("")));
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException(
-                    "'" + text + "' is not a valid record of how far the engine has read the WAL;"
-                            + " expected the JSON object that the engine stores in Kafka",
-                    e);
-        }
-    }
-
-    private static RowLocation row(JsonNode json) {
-        return new RowLocation(
-                json.path("txId").asLong(),
-                Lsn.parse(json.path("lsn").asText("0/0")),
-                json.path("index").asInt());
-    }
-
-    private static JsonNode required(JsonNode json, String key) {
-        JsonNode value = json.get(key);
-        if (value == null || !value.isValueNode() || value.isNull()) {
-            throw new IllegalArgumentException("'" + json
-                    + "' is not a valid record of how far the engine has read the WAL: missing field " + key);
-        }
-        return value;
+        PositionJson json = PositionJson.parse(
+                text,
+                Field.SYSTEM_ID,
+                Field.TIMELINE,
+                Field.SLOT,
+                Field.EPOCH,
+                Field.COMMIT_LSN,
+                Field.TX_ID,
+                Field.LSN,
+                Field.INDEX);
+        PositionJson row = json.object(Field.BEFORE_FAILOVER);
+        return new WalPosition(
+                json.text(Field.SYSTEM_ID),
+                (int) json.number(Field.TIMELINE),
+                json.text(Field.SLOT),
+                (int) json.number(Field.EPOCH),
+                json.lsn(Field.COMMIT_LSN),
+                json.number(Field.TX_ID),
+                json.lsn(Field.LSN),
+                (int) json.number(Field.INDEX),
+                json.lsn(Field.ROWS_LSN),
+                new ReadHistory(
+                        json.number(Field.READ_UP_TO_MS),
+                        json.number(Field.OPEN_SINCE_MS),
+                        new RowLocation(row.number(Field.TX_ID), row.lsn(Field.LSN), (int) row.number(Field.INDEX)),
+                        json.number(Field.LAST_COMMIT_MICROS),
+                        json.number(Field.SERVER_START_MICROS),
+                        json.lsn(Field.UNREADABLE_UP_TO)),
+                new ResourceIds(
+                        json.text(Field.PUBLICATION_ID),
+                        json.text(Field.RAW_EVENTS_ID),
+                        json.text(Field.RAW_COMMANDS_ID),
+                        json.text(Field.PUBLICATION_VERSION),
+                        json.text(Field.REFUSAL)));
     }
 }

@@ -2,11 +2,11 @@ package io.tailrace.engine.preflight;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.position.Lsn;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.position.WalPosition.ResourceIds;
 import io.tailrace.engine.preflight.SourceState.Owner;
 import io.tailrace.engine.preflight.SourceState.Slot;
+import io.tailrace.postgres.format.Lsn;
 import io.tailrace.schema.Publication;
 import java.util.ArrayList;
 import java.util.List;

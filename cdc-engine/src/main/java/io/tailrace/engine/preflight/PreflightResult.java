@@ -1,12 +1,12 @@
 package io.tailrace.engine.preflight;
 
-import io.tailrace.engine.position.Lsn;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.position.WalPosition.ResourceIds;
 import io.tailrace.engine.preflight.PreflightCheck.GapKind;
 import io.tailrace.engine.preflight.PreflightCheck.Problem;
 import io.tailrace.engine.preflight.SourceState.Owner;
 import io.tailrace.engine.preflight.SourceState.Slot;
+import io.tailrace.postgres.format.Lsn;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,6 +1,6 @@
 package io.tailrace.engine.preflight;
 
-import io.tailrace.engine.position.Lsn;
+import io.tailrace.postgres.format.Lsn;
 
 /**
  * Builds the advice for an engine that refuses to start because of a gap in the WAL: the gap's LSN range, the possible

@@ -2,13 +2,13 @@ package io.tailrace.engine.preflight;
 
 import static io.tailrace.engine.preflight.PreflightCheck.refusal;
 
-import io.tailrace.engine.position.Lsn;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck.GapKind;
 import io.tailrace.engine.preflight.PreflightCheck.Problem;
 import io.tailrace.engine.preflight.SourceState.Owner;
 import io.tailrace.engine.preflight.SourceState.Slot;
 import io.tailrace.engine.preflight.SourceState.TransactionStatus;
+import io.tailrace.postgres.format.Lsn;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

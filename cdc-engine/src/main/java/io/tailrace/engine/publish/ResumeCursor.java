@@ -1,8 +1,8 @@
 package io.tailrace.engine.publish;
 
 import io.tailrace.engine.debezium.WalLocation;
-import io.tailrace.engine.position.Lsn;
 import io.tailrace.engine.position.WalPosition;
+import io.tailrace.postgres.format.Lsn;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

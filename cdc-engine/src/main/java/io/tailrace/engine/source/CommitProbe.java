@@ -1,10 +1,10 @@
 package io.tailrace.engine.source;
 
-import io.tailrace.engine.position.Lsn;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.SourceState;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.format.Lsn;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.tailrace.engine.source;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.position.Lsn;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.format.Lsn;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

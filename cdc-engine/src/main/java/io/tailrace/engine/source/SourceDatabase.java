@@ -2,7 +2,6 @@ package io.tailrace.engine.source;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.engine.position.Lsn;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.SourceState;
@@ -11,6 +10,7 @@ import io.tailrace.engine.preflight.SourceState.Slot;
 import io.tailrace.engine.preflight.SourceState.TimelineSwitch;
 import io.tailrace.engine.preflight.SourceState.TransactionStatus;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.format.Lsn;
 import io.tailrace.schema.Publication;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;

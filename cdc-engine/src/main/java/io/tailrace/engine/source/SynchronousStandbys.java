@@ -1,8 +1,8 @@
 package io.tailrace.engine.source;
 
-import io.tailrace.engine.position.Lsn;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.StandbyNames;
+import io.tailrace.postgres.format.Lsn;
 import java.sql.Connection;
 import java.sql.SQLException;
 

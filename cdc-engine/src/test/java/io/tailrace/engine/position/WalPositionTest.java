@@ -25,6 +25,29 @@ class WalPositionTest {
                 .endsWith("\"index\":3,\"publicationId\":\"16400\",\"rawEventsId\":\"e\",\"rawCommandsId\":\"c\"}");
     }
 
+    @Test
+    void everyOptionalFieldHasAStableKeyAndPlace() {
+        WalPosition position = new WalPosition(
+                "7",
+                2,
+                "s",
+                3,
+                0x10,
+                4,
+                0x20,
+                5,
+                0x30,
+                new WalPosition.ReadHistory(6, 7, new WalPosition.RowLocation(8, 0x40, 9), 10, 11, 0x50),
+                new WalPosition.ResourceIds("p", "e", "c", "v", "\"größe\"\n"));
+        String json = """
+                {"systemId":"7","timeline":2,"slot":"s","epoch":3,"lsnCommit":"0/10","txId":4,"lsn":"0/20","index":5,\
+                "publicationId":"p","rawEventsId":"e","rawCommandsId":"c","publicationVersion":"v",\
+                "refusal":"\\"größe\\"\\n","lsnRows":"0/30","readUpToMs":6,"openSinceMs":7,"lastCommitMicros":10,\
+                "serverStartMicros":11,"unreadableUpTo":"0/50","beforeFailover":{"txId":8,"lsn":"0/40","index":9}}""";
+        assertThat(position.toJson()).isEqualTo(json);
+        assertThat(WalPosition.parse(json)).isEqualTo(position);
+    }
+
     @Property
     void roundTripsThroughJson(
             @ForAll String systemId,
@@ -66,6 +89,14 @@ class WalPositionTest {
         WalPosition position = WalPosition.initial("s", 1, "slot", 8);
         assertThat(WalPosition.parse(position.toJson().replace("{", "{\"later\":[1],")))
                 .isEqualTo(position);
+    }
+
+    /** Read as zero, a damaged epoch would put new rows before waiting ones. */
+    @Test
+    void rejectsANumberThatIsNone() {
+        String json = WalPosition.initial("s", 1, "slot", 8).toJson();
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> WalPosition.parse(json.replace("\"epoch\":1", "\"epoch\":\"one\"")));
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.postgres.format.PositionJson;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,9 +19,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -42,7 +42,6 @@ import org.apache.kafka.common.errors.TimeoutException;
 public record KafkaProgress(
         Instant at, Map<String, Duration> captureAges, Map<TopicPartition, Long> rawEnds, Map<String, Group> groups) {
 
-    private static final Pattern READ_UP_TO = Pattern.compile("\"readUpToMs\":(\\d+)");
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     private static final int MAX_POSITIONS = 20_000;
 
@@ -117,10 +116,10 @@ public record KafkaProgress(
                     for (var record : poll(deadline)) {
                         String source = record.key() == null ? null : sources.get(Bytes.of(record.key()));
                         if (source != null && record.value() != null) {
-                            Matcher time =
-                                    READ_UP_TO.matcher(Bytes.of(record.value()).utf8());
+                            OptionalLong time = PositionJson.findReadUpToMs(
+                                    Bytes.of(record.value()).utf8());
                             // A first position and one of release 0.1.0 have no commit time.
-                            ages.put(source, age(time.find() ? Long.parseLong(time.group(1)) : record.timestamp()));
+                            ages.put(source, age(time.orElse(record.timestamp())));
                         }
                     }
                 }

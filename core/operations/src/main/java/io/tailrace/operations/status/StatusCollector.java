@@ -21,17 +21,18 @@ import io.tailrace.operations.deadletter.DeadLetterReader;
 import io.tailrace.operations.replay.StoppedKeyFinder;
 import io.tailrace.operations.replay.StoppedKeys;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.format.Lsn;
+import io.tailrace.postgres.format.PositionJson;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.KafkaException;
@@ -111,24 +112,16 @@ public final class StatusCollector {
             Map<String, List<PauseAdmin.Pause>> pauses,
             Map<String, String> unknown) {
 
-        private static final Pattern COMMIT = Pattern.compile("\"lsnCommit\":\"([0-9A-F]+)/([0-9A-F]+)\"");
-
         /** Returns the bytes of WAL after the last commit that is in Kafka, or empty if the slot or position is unknown. */
         public Optional<Long> positionLagBytes() {
-            Matcher commit = COMMIT.matcher(position.map(Position::json).orElse(""));
-            if (!commit.find()) {
+            OptionalLong commit =
+                    PositionJson.findCommitLsn(position.map(Position::json).orElse(""));
+            if (commit.isEmpty()) {
                 return Optional.empty();
             }
-            long commitLsn = lsn(commit.group(1), commit.group(2));
-            return slot.flatMap(result -> result.confirmedLsn().map(text -> {
-                String[] halves = text.split("/", 2);
-                // The position is read after the slot, so it may be ahead.
-                return Math.max(0, lsn(halves[0], halves[1]) + result.lagBytes() - commitLsn);
-            }));
-        }
-
-        private static long lsn(String high, String low) {
-            return Long.parseLong(high, 16) << 32 | Long.parseLong(low, 16);
+            // The position is read after the slot, so it may be ahead.
+            return slot.flatMap(state -> state.confirmedLsn()
+                    .map(confirmed -> Math.max(0, Lsn.parse(confirmed) + state.lagBytes() - commit.getAsLong())));
         }
     }
 

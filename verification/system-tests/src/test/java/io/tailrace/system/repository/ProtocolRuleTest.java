@@ -7,6 +7,7 @@ import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.postgres.format.PositionJson;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +18,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +72,18 @@ class ProtocolRuleTest {
                         .map(Source::name))
                 .as("classes that parse a row's headers; use HeadersColumn")
                 .containsExactly("HeadersColumn");
+    }
+
+    /** Keys without a capital, such as "slot", have other meanings too. */
+    @Test
+    void onlyPositionJsonKnowsThePositionsKeys() {
+        String keys = Stream.of(PositionJson.Field.values())
+                .map(PositionJson.Field::key)
+                .filter(key -> !key.matches("[a-z]+"))
+                .collect(Collectors.joining("|", "\"(", ")\\\\?\""));
+        assertThat(SOURCES.stream().filter(source -> source.has(keys)).map(Source::name))
+                .as("classes that read or write the position's JSON; use PositionJson")
+                .containsExactly("PositionJson");
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.tailrace.engine.position;
+package io.tailrace.postgres.format;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
