@@ -47,6 +47,8 @@ class DocumentsTest {
     private static final Pattern METRIC = Pattern.compile(
             "\\b(tailrace_(?:engine|router|executor|upkeep|dead|pending|oldest)_\\w+?)(?:_bucket|_count|_sum)?\\b");
 
+    private static final Pattern OLDER_VERSION = Pattern.compile("(?<![\\d.])0\\.[12]\\.0(?!\\d)");
+
     private static final Pattern JAVA = Pattern.compile("(?ms)^```java\n(.*?)^```");
 
     private static final Pattern YAML = Pattern.compile("(?ms)^```yaml\n(.*?)^```");
@@ -144,6 +146,22 @@ class DocumentsTest {
                     .map(metric -> "`" + metric.group(1) + "`")
                     .as("metrics in %s", file)
                     .allMatch(reference::contains);
+        }
+    }
+
+    @Test
+    void onlyUpgradePagesAndChangelogNameOlderVersions() throws IOException {
+        Set<Path> allowed = new HashSet<>(RepositoryFiles.find("docs/run", "upgrade.*\\.md"));
+        allowed.add(RepositoryFiles.path("CHANGELOG.md"));
+        allowed.add(RepositoryFiles.path("docs/reference/released/README.md"));
+
+        for (Path document : documents()) {
+            if (!allowed.contains(document)) {
+                assertThat(Files.readAllLines(document))
+                        .as("%s names an older version; move the remark to docs/run/upgrade.md", document)
+                        .map(line -> line.replace("upgrade-from-0.1.0.md", ""))
+                        .noneMatch(OLDER_VERSION.asPredicate());
+            }
         }
     }
 
