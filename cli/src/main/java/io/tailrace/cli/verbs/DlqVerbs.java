@@ -73,7 +73,7 @@ public final class DlqVerbs extends Verb.Group {
         @Option(
                 names = "--steps",
                 description =
-                        "Replay 1, 10, 100, then all. Wait for each step's results, and halt if a row fails again.")
+                        "Replay 1, 10, 100, then 500 at a time. Wait for each step's results, and halt if a row fails again.")
         private boolean steps;
 
         @Mixin

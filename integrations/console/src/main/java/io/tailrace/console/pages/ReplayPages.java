@@ -124,7 +124,7 @@ public final class ReplayPages {
                 .withClass("choice");
         DomContent start = each(
                 p(
-                        "Fix the cause first. The replay goes in steps of 1, 10, 100 and then all, and stops when a row fails again."),
+                        "Fix the cause first. The replay goes in steps of 1, 10, 100 and then 500 rows, and stops when a row fails again."),
                 when(
                         preview.firstStep() > 1,
                         p("Steps take whole keys, so the first has %s rows.".formatted(preview.firstStep()))),
