@@ -177,9 +177,9 @@ final class ChannelWorkers implements AutoCloseable {
     }
 
     private void failUnexpectedly(Throwable bug) {
-        LOG.error("Unexpected error while preparing the topics of {}; restart the executor", name, bug);
         fail(bug.toString());
         firstRefresh.countDown();
+        LOG.error("Unexpected error while preparing the topics of {}; restart the executor", name, bug);
     }
 
     private void fail(String detail) {

@@ -82,13 +82,18 @@ public record EngineTopics(TailraceConfig config) {
                 onChange.run();
             }
         };
-        return BackgroundLoop.every(
-                        "tailrace-topics-" + config.slot(),
-                        interval,
-                        check,
-                        e -> LOG.debug(
-                                "Failed to read the topic ids; retrying at the next check: slot={}", config.slot(), e))
+        return BackgroundLoop.every("tailrace-topics-" + config.slot(), interval, check, this::logFailedCheck)
                 .startAfter(interval);
+    }
+
+    /** The engine reports an unreachable broker elsewhere, so only an {@link Error} is worth a warning. */
+    private void logFailedCheck(Throwable failure) {
+        String message = "Failed to read the topic ids; retrying at the next check: slot={}";
+        if (failure instanceof Error) {
+            LOG.warn(message, config.slot(), failure);
+        } else {
+            LOG.debug(message, config.slot(), failure);
+        }
     }
 
     /** See {@link PositionTopic#readLast}. */

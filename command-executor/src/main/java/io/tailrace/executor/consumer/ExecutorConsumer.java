@@ -229,8 +229,9 @@ public final class ExecutorConsumer implements AutoCloseable {
     /** After an {@link Error} a new consumer is likely to fail too, and each would rebalance the whole group. */
     private void failUnexpectedly(Throwable error) {
         loop.stop();
-        LOG.error("The executor consumer stopped after an unexpected error", error);
+        // First, because logging can run out of memory too.
         state.setState(State.FAILED, error.toString());
+        LOG.error("The executor consumer stopped after an unexpected error", error);
     }
 
     private Map<String, Object> settings() {

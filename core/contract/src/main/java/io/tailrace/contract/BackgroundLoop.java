@@ -4,13 +4,15 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A named daemon thread that repeats a step until it is stopped.
  *
  * <p>Only a stop ends the loop, because its owner would not notice that the thread is gone. It outlasts whatever a step
  * throws, and an interrupt from elsewhere. The failure callback, which runs on the loop's thread, gets the first
- * failure of each series. It gets none after the stop, because stopping is likely to have caused it.
+ * of each series of failures of one class. After the stop it gets only an {@link Error}, because stopping is likely to
+ * have caused an exception.
  *
  * <p>Thread-safe; single use.
  */
@@ -28,8 +30,8 @@ public final class BackgroundLoop implements AutoCloseable {
     private Duration initialDelay = Duration.ZERO;
     private Runnable cleanup = () -> {};
 
-    /** Accessed only by the loop's thread. */
-    private boolean failing;
+    /** The class of the last step's failure. Accessed only by the loop's thread. */
+    private @Nullable Class<?> lastFailure;
 
     private BackgroundLoop(
             String threadName, Duration pauseAfterFailure, Supplier<Duration> step, Consumer<Throwable> onFailure) {
@@ -129,13 +131,13 @@ public final class BackgroundLoop implements AutoCloseable {
     private Duration runStep() {
         try {
             Duration next = step.get();
-            failing = false;
+            lastFailure = null;
             return next;
         } catch (RuntimeException | Error e) {
-            if (!failing && !isStopped()) {
+            if (e.getClass() != lastFailure && (e instanceof Error || !isStopped())) {
                 onFailure.accept(e);
             }
-            failing = true;
+            lastFailure = e.getClass();
             return pauseAfterFailure;
         }
     }

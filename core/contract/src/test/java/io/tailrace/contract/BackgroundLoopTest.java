@@ -56,6 +56,21 @@ class BackgroundLoopTest {
     }
 
     @Test
+    void reportsAFailureOfAnotherClassAndAnErrorAfterTheStop() {
+        every(Duration.ZERO, step -> {
+                    stopAt(3, step);
+                    switch (step) {
+                        case 1 -> throw new IllegalStateException("outage");
+                        case 2 -> throw new IllegalArgumentException("bug");
+                        default -> throw new LinkageError("error");
+                    }
+                })
+                .start();
+
+        assertThat(eventsAtEnd()).containsExactly("step 1", "outage", "step 2", "bug", "step 3", "error");
+    }
+
+    @Test
     void aPacedLoopPausesAsItsStepSays() throws InterruptedException {
         loop = BackgroundLoop.paced("the-loop", NEVER, () -> begin() < 3 ? Duration.ZERO : NEVER, this::recordFailure);
         loop.start();
