@@ -46,6 +46,7 @@ class RetentionJobTest {
 
     private static final String DELETE_INSERT_TIMES = "DELETE FROM tailrace.dated_event";
     private static final Duration NEVER = Duration.ofHours(1);
+    private static final Duration WEEK = Duration.ofDays(7);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final StopSignal NO_STOP = new StopSignal();
 
@@ -108,7 +109,6 @@ class RetentionJobTest {
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
         stack.execute(DELETE_INSERT_TIMES);
         RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
-        Duration week = Duration.ofDays(7);
         List<Integer> left = new ArrayList<>();
         StopSignal twice = new StopSignal() {
             @Override
@@ -120,9 +120,9 @@ class RetentionJobTest {
         };
         try (Connection upkeep = stack.connect()) {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
-            assertThat(events.delete(upkeep, week, horizon, Set.of(), twice)).isEqualTo(2_000);
+            assertThat(events.delete(upkeep, WEEK, horizon, Set.of(), twice)).isEqualTo(2_000);
             assertThat(left).as("each batch is committed").isEqualTo(List.of(1_500, 500));
-            assertThat(events.delete(upkeep, week, horizon, Set.of(), NO_STOP)).isEqualTo(500);
+            assertThat(events.delete(upkeep, WEEK, horizon, Set.of(), NO_STOP)).isEqualTo(500);
         }
         assertThat(countEvents()).isZero();
     }
@@ -137,8 +137,7 @@ class RetentionJobTest {
         RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
         try (Connection upkeep = stack.connect()) {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
-            assertThat(events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), NO_STOP))
-                    .isEqualTo(100);
+            assertThat(events.delete(upkeep, WEEK, horizon, Set.of(), NO_STOP)).isEqualTo(100);
         }
     }
 
@@ -197,7 +196,7 @@ class RetentionJobTest {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
             upkeep.createStatement().execute("SET ROLE " + cleaner);
 
-            assertThatThrownBy(() -> events.delete(upkeep, Duration.ofDays(7), horizon, Set.of(), NO_STOP))
+            assertThatThrownBy(() -> events.delete(upkeep, WEEK, horizon, Set.of(), NO_STOP))
                     .isInstanceOf(SQLException.class)
                     .hasMessageContaining("GRANT SELECT, UPDATE, DELETE ON parted.part_1 TO");
         }
@@ -219,17 +218,16 @@ class RetentionJobTest {
     void upkeepAndManualPurgeWaitForPurgeLock() throws Exception {
         tables.insertCommand(11, "COMPLETED", "8 days", "now() - interval '8 days'");
         CommandPurge purge = new CommandPurge(tables.config);
-        Duration week = Duration.ofDays(7);
         PurgeLock lock = new PurgeLock(TableNames.DEFAULT);
-        TailraceConfig retention = tables.config.with(new RetentionConfig(week, Duration.ZERO, NEVER));
+        TailraceConfig retention = tables.config.with(new RetentionConfig(WEEK, Duration.ZERO, NEVER));
         try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
                 Connection other = stack.connect();
                 Connection free = stack.connect()) {
             lock.withLock(other, TIMEOUT, NO_STOP, () -> {
-                assertThatThrownBy(() -> purge.purge(Optional.empty(), week, false, Duration.ZERO))
+                assertThatThrownBy(() -> purge.purge(Optional.empty(), WEEK, false, Duration.ZERO))
                         .isInstanceOf(OperationFailedException.class)
                         .hasMessageContaining("try again later");
-                assertThat(purge.purge(Optional.empty(), week, true, Duration.ZERO))
+                assertThat(purge.purge(Optional.empty(), WEEK, true, Duration.ZERO))
                         .contains(1L);
                 try (Upkeep upkeep = startRetention(retention)) {
                     // Wait until upkeep has tried the lock several times.
@@ -247,7 +245,7 @@ class RetentionJobTest {
             assertThat(lock.withLock(free, Duration.ZERO, NO_STOP, () -> true))
                     .as("the lock was released")
                     .isPresent();
-            assertThat(purge.purge(Optional.empty(), week, false)).contains(1L);
+            assertThat(purge.purge(Optional.empty(), WEEK, false)).contains(1L);
         }
     }
 
@@ -256,7 +254,6 @@ class RetentionJobTest {
     void keepsRowsThatEngineHasNotRead() throws Exception {
         RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
         EngineProgress engine = new EngineProgress(tables.config);
-        Duration week = Duration.ofDays(7);
         try (Connection upkeep = stack.connect();
                 Connection late = stack.connect()) {
             late.setAutoCommit(false);
@@ -272,12 +269,12 @@ class RetentionJobTest {
             late.commit();
             tables.insertEvent(3, "9 days");
 
-            events.delete(upkeep, week, whileItWasOpen, Set.of(), NO_STOP);
+            events.delete(upkeep, WEEK, whileItWasOpen, Set.of(), NO_STOP);
 
             assertThat(tables.rows()).contains(1, 3);
-            assertThat(events.count(upkeep, week, awaitHorizon(engine, upkeep), NO_STOP))
+            assertThat(events.count(upkeep, WEEK, awaitHorizon(engine, upkeep), NO_STOP))
                     .isEqualTo(tables.rows().size());
-            events.delete(upkeep, week, awaitHorizon(engine, upkeep), Set.of(), NO_STOP);
+            events.delete(upkeep, WEEK, awaitHorizon(engine, upkeep), Set.of(), NO_STOP);
             assertThat(tables.rows()).isEmpty();
         }
     }
