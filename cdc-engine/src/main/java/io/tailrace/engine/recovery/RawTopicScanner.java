@@ -1,9 +1,8 @@
 package io.tailrace.engine.recovery;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -23,7 +22,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -88,17 +86,10 @@ final class RawTopicScanner {
      * @param now the time assumed for a partition that has no records left
      */
     Optional<Instant> completeSince(Instant now) {
-        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
-        settings.remove("group.id");
-        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
-            List<TopicPartition> partitions = consumer
-                    .partitionsFor(config.topicNames().rawEvents())
-                    .stream()
-                    .map(info -> new TopicPartition(info.topic(), info.partition()))
-                    .toList();
-            // The client logs a warning for each offset of a partition that is not assigned.
-            consumer.assign(partitions);
-            return consumer.beginningOffsets(partitions).entrySet().stream()
+        try (TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
+            List<TopicPartition> partitions =
+                    scanner.partitionsIfAny(config.topicNames().rawEvents());
+            return scanner.beginningOffsets(partitions).entrySet().stream()
                     .filter(startOffset -> startOffset.getValue() > 0)
                     .map(startOffset -> firstTimestamps.getOrDefault(startOffset.getKey(), now.toEpochMilli()))
                     .max(Long::compare)

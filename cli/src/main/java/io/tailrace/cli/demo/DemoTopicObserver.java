@@ -2,23 +2,19 @@ package io.tailrace.cli.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.KafkaConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
@@ -29,20 +25,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class DemoTopicObserver implements AutoCloseable {
 
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
+    private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final KafkaConsumer<byte[], byte[]> consumer;
+    private final TopicScanner scanner;
     private final Predicate<String> topicFilter;
     private final List<ObservedRecord> records = new ArrayList<>();
-    private Set<TopicPartition> assigned = Set.of();
+    private final Map<TopicPartition, Long> positions = new HashMap<>();
 
     DemoTopicObserver(String bootstrapServers, Predicate<String> topicFilter) {
         this.topicFilter = topicFilter;
-        Map<String, Object> settings = ClientSettings.consumer(new KafkaConfig(bootstrapServers, Map.of()));
-        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-        settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, "5000");
-        this.consumer = KafkaClients.consumer(settings);
+        this.scanner = new TopicScanner(
+                new KafkaConfig(bootstrapServers, Map.of()), Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 5000));
     }
 
     /**
@@ -78,31 +72,17 @@ final class DemoTopicObserver implements AutoCloseable {
 
     /** Reads to the current end offsets and returns all records read so far, in order. */
     List<ObservedRecord> readToEnd() {
-        assignMatchingTopics();
-        Map<TopicPartition, Long> ends = consumer.endOffsets(assigned);
-        while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
-            consumer.poll(POLL_TIMEOUT).forEach(record -> records.add(decode(record)));
-        }
+        Map<TopicPartition, Long> ends = scanner.endOffsets(scanner.partitionsMatching(topicFilter));
+        ends.keySet().forEach(partition -> positions.putIfAbsent(partition, 0L));
+        scanner.scan(positions, ends, ScanLimit.idle(READ_TIMEOUT), record -> records.add(decode(record)))
+                .throwIfTimedOut();
+        ends.forEach((partition, end) -> positions.merge(partition, end, Math::max));
         return List.copyOf(records);
     }
 
     @Override
     public void close() {
-        consumer.close();
-    }
-
-    private void assignMatchingTopics() {
-        Set<TopicPartition> found = new HashSet<>();
-        for (Map.Entry<String, List<PartitionInfo>> topic :
-                consumer.listTopics().entrySet()) {
-            if (topicFilter.test(topic.getKey())) {
-                topic.getValue().forEach(info -> found.add(new TopicPartition(info.topic(), info.partition())));
-            }
-        }
-        if (!found.equals(assigned)) {
-            consumer.assign(found);
-            assigned = found;
-        }
+        scanner.close();
     }
 
     private static ObservedRecord decode(ConsumerRecord<byte[], byte[]> record) {

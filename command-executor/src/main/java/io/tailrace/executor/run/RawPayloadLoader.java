@@ -1,8 +1,8 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -13,17 +13,14 @@ import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.EventContent.RawMetadata;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Loads an event's payload from the raw topic when a redelivered record omits it. This is rare, so each call opens its
@@ -31,12 +28,13 @@ import org.slf4j.LoggerFactory;
  */
 public record RawPayloadLoader(KafkaConfig kafka, String topic) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(RawPayloadLoader.class);
-
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
-
     /** Kept short, because the row stays locked during the read. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final Map<String, Object> SETTINGS = Map.of(
+            ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1,
+            ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Math.toIntExact(READ_TIMEOUT.toMillis()),
+            ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, Math.toIntExact(READ_TIMEOUT.toMillis() / 2));
 
     /**
      * Returns the claim with its payload. Empty if the record omits the payload and the raw topic no longer has it.
@@ -49,29 +47,23 @@ public record RawPayloadLoader(KafkaConfig kafka, String topic) {
             return Optional.of(claim);
         }
         RawMetadata raw = event.raw();
-        TopicPartition partition = new TopicPartition(topic, raw.partition());
-        Map<String, Object> settings = ClientSettings.consumer(kafka);
-        settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
-        settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1);
-        settings.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Math.toIntExact(READ_TIMEOUT.toMillis()));
-        settings.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, Math.toIntExact(READ_TIMEOUT.toMillis() / 2));
-        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
-            consumer.assign(List.of(partition));
-            long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
-            consumer.seek(partition, raw.offset());
-            long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
-            while (raw.offset() < end && System.nanoTime() - deadline < 0) {
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
-                    return extractPayload(record, raw, claim);
-                }
-            }
-            if (raw.offset() < end) {
-                throw new KafkaException("timed out reading an event's payload from " + partition + "@" + raw.offset());
-            }
-        } catch (OffsetOutOfRangeException e) {
-            LOG.debug("Kafka no longer retains an event's payload at {}@{}", partition, raw.offset(), e);
+        return fetch(new TopicPartition(topic, raw.partition()), raw.offset())
+                .flatMap(record -> extractPayload(record, raw, claim));
+    }
+
+    /** Unlike {@code RecordFetcher}, it throws if the broker does not know the topic, because that may be temporary. */
+    Optional<ConsumerRecord<byte[], byte[]>> fetch(TopicPartition partition, long offset) {
+        List<ConsumerRecord<byte[], byte[]>> found = new ArrayList<>();
+        try (TopicScanner scanner = new TopicScanner(kafka, SETTINGS)) {
+            long end = scanner.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
+            scanner.scan(
+                            Map.of(partition, offset),
+                            Map.of(partition, Math.min(offset + 1, end)),
+                            ScanLimit.total(READ_TIMEOUT),
+                            found::add)
+                    .throwIfTimedOut();
         }
-        return Optional.empty();
+        return found.stream().findFirst();
     }
 
     /** Checks the event id, because a recreated topic has a different record at the same offset. */

@@ -1,9 +1,10 @@
 package io.tailrace.router.background;
 
 import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.ScanResult;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -13,17 +14,14 @@ import io.tailrace.router.metrics.DeadLetterMetrics;
 import io.tailrace.router.metrics.RouterMetrics;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.consumer.CloseOptions;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
@@ -37,8 +35,6 @@ public final class DeadLetterMonitor implements AutoCloseable {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
-
     /** Limits memory use when the dead letters are large. */
     private static final int FETCH_BYTES = 1 << 20;
 
@@ -47,9 +43,13 @@ public final class DeadLetterMonitor implements AutoCloseable {
     /** @param id changes when the topic is recreated */
     record FollowedTopic(String id, DeadLetterMetrics gauges) {}
 
-    private final KafkaConsumer<byte[], byte[]> consumer;
+    private final TopicScanner scanner;
     private final Supplier<Map<String, FollowedTopic>> topics;
     private final Map<String, FollowedTopic> followed = new HashMap<>();
+
+    /** The next offset to count in each partition of the followed topics. */
+    private final Map<TopicPartition, Long> positions = new HashMap<>();
+
     private final BackgroundLoop task;
 
     /** Starts following the dead letter topics of all channels, including subscriptions that appear later. */
@@ -73,73 +73,83 @@ public final class DeadLetterMonitor implements AutoCloseable {
      * @param topics returns the topics that exist now, by name
      */
     DeadLetterMonitor(KafkaConfig kafka, Supplier<Map<String, FollowedTopic>> topics) {
-        Map<String, Object> settings = ClientSettings.consumer(kafka);
-
-        settings.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
-        settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
-        this.consumer = KafkaClients.consumer(settings);
+        this.scanner = new TopicScanner(
+                kafka,
+                Map.of(
+                        ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES,
+                        ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES,
+                        ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Math.toIntExact(CALL_TIMEOUT.toMillis())));
         this.topics = topics;
         this.task = BackgroundTasks.start("dead letter metrics", Duration.ZERO, POLL_INTERVAL, this::pollToEnd);
     }
 
     @Override
     public void close() {
-        // Stop the task first, because the consumer is not thread-safe.
+        // Stop the task first, because the scanner is not thread-safe.
         task.close();
-        consumer.close(CloseOptions.timeout(Duration.ofSeconds(1)));
+        scanner.close();
     }
 
     private void pollToEnd() {
         Map<String, FollowedTopic> current = topics.get();
-        if (!current.equals(followed)) {
-            follow(current);
-        }
-        Map<TopicPartition, Long> ends;
         try {
-            ends = consumer.endOffsets(consumer.assignment(), CALL_TIMEOUT);
-        } catch (TimeoutException e) {
-            // A topic was just deleted, or Kafka is down. The router reports both.
-            return;
-        }
-        while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
-            if (!current.equals(topics.get())) {
+            if (!current.equals(followed)) {
+                follow(current);
+            }
+            Map<TopicPartition, Long> ends = scanner.endOffsets(positions.keySet());
+            if (forgetTruncated(ends)) {
                 return;
             }
-            try {
-                consumer.poll(POLL_TIMEOUT).forEach(this::count);
-            } catch (OffsetOutOfRangeException e) {
-                consumer.seekToBeginning(e.partitions());
+            ScanResult result = scanner.scan(
+                    Map.copyOf(positions),
+                    ends,
+                    ScanLimit.idle(CALL_TIMEOUT),
+                    any -> !current.equals(topics.get()),
+                    this::count);
+            positions.putAll(ends);
+            positions.putAll(result.stoppedAt());
+            if (result.isComplete()) {
+                followed.values().forEach(topic -> topic.gauges().markCaughtUp());
             }
+        } catch (TimeoutException ignored) {
+            // A topic was just deleted, or Kafka is down. The router reports both.
         }
-        followed.values().forEach(topic -> topic.gauges().markCaughtUp());
     }
 
     /** Reads new and recreated topics from their beginning. One whose partitions are not visible yet is left out. */
     private void follow(Map<String, FollowedTopic> current) {
-        Set<TopicPartition> partitions = new HashSet<>(consumer.assignment());
         for (String topic : List.copyOf(followed.keySet())) {
             if (!Objects.equals(followed.get(topic), current.get(topic))) {
-                Objects.requireNonNull(followed.remove(topic)).gauges().clear();
-                partitions.removeIf(partition -> partition.topic().equals(topic));
+                forget(topic);
             }
         }
-        consumer.assign(partitions);
         current.forEach((name, topic) -> {
-            List<TopicPartition> added = followed.containsKey(name)
-                    ? List.of()
-                    : consumer.partitionsFor(name).stream()
-                            .map(info -> new TopicPartition(name, info.partition()))
-                            .toList();
+            List<TopicPartition> added = followed.containsKey(name) ? List.of() : scanner.partitionsIfAny(name);
             if (!added.isEmpty()) {
-                partitions.addAll(added);
-                consumer.assign(partitions);
-                consumer.seekToBeginning(added);
+                positions.putAll(scanner.beginningOffsets(added));
                 followed.put(name, topic);
             }
         });
     }
 
+    /** A topic that ends before a position has lost records that were counted. The next round reads it anew. */
+    private boolean forgetTruncated(Map<TopicPartition, Long> ends) {
+        Set<String> truncated = ends.entrySet().stream()
+                .filter(end -> end.getValue() < positions.getOrDefault(end.getKey(), 0L))
+                .map(end -> end.getKey().topic())
+                .collect(Collectors.toSet());
+        truncated.forEach(this::forget);
+        return !truncated.isEmpty();
+    }
+
+    private void forget(String topic) {
+        Objects.requireNonNull(followed.remove(topic)).gauges().clear();
+        positions.keySet().removeIf(partition -> partition.topic().equals(topic));
+    }
+
     private void count(ConsumerRecord<byte[], byte[]> record) {
+        // If the scan fails later, the next one must not count this record again.
+        positions.put(TopicScanner.partitionOf(record), record.offset() + 1);
         FollowedTopic topic = followed.get(record.topic());
         if (topic == null || record.key() == null) {
             return;

@@ -1,24 +1,20 @@
 package io.tailrace.operations.lanes;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.broker.store.StoredRowPrefix;
-import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.StoredValues;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -26,8 +22,6 @@ import org.apache.kafka.common.TopicPartition;
  * partitions correspond to raw topic partitions.
  */
 public final class LaneChangelogReader {
-
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
     /** An ordering key within its source. */
     public record SourceKey(String source, String key) {}
@@ -41,28 +35,14 @@ public final class LaneChangelogReader {
         this.channel = channel;
     }
 
-    /** Creates a consumer for reading one partition after another. Each change of partition waits for the pending fetch. */
-    public static KafkaConsumer<byte[], byte[]> createConsumer(KafkaConfig kafka) {
-        Map<String, Object> settings = ClientSettings.consumer(kafka);
-        settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
-        return KafkaClients.consumer(settings);
-    }
-
-    /** Returns false if the deadline expired before the end was reached. A missing changelog counts as empty. */
-    public boolean read(KafkaConsumer<byte[], byte[]> consumer, TopicPartition changelog, Deadline deadline) {
-        if (consumer.partitionsFor(changelog.topic()).isEmpty()) {
+    /** Returns false if the limit expired before the end was reached. A missing changelog counts as empty. */
+    public boolean read(TopicScanner scanner, TopicPartition changelog, ScanLimit limit) {
+        if (scanner.partitionsIfAny(changelog.topic()).isEmpty()) {
             return true;
         }
-        consumer.assign(List.of(changelog));
-        consumer.seekToBeginning(List.of(changelog));
-        long end = consumer.endOffsets(List.of(changelog)).getOrDefault(changelog, 0L);
-        while (consumer.position(changelog) < end) {
-            if (deadline.isExpired()) {
-                return false;
-            }
-            consumer.poll(POLL_TIMEOUT).forEach(this::apply);
-        }
-        return true;
+        List<TopicPartition> one = List.of(changelog);
+        return scanner.scan(scanner.beginningOffsets(one), scanner.endOffsets(one), limit, this::apply)
+                .isComplete();
     }
 
     public boolean contains(SourceKey key, Place place) {
@@ -97,19 +77,6 @@ public final class LaneChangelogReader {
             return StoredValues.changelogValue(record, StoredRowPrefix::read).state() == RowState.STOPPED;
         } catch (OperationFailedException e) {
             return false;
-        }
-    }
-
-    public static final class Deadline {
-
-        private final long deadlineNanos;
-
-        public Deadline(Duration timeout) {
-            this.deadlineNanos = System.nanoTime() + timeout.toNanos();
-        }
-
-        public boolean isExpired() {
-            return System.nanoTime() - deadlineNanos > 0;
         }
     }
 }

@@ -4,6 +4,8 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
@@ -15,7 +17,6 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.lanes.LaneChangelogReader;
-import io.tailrace.operations.lanes.LaneChangelogReader.Deadline;
 import io.tailrace.operations.lanes.LaneChangelogReader.SourceKey;
 import io.tailrace.operations.replay.Replay.NewerCount;
 import java.time.Duration;
@@ -29,7 +30,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -39,8 +39,6 @@ import org.apache.kafka.common.TopicPartition;
  * unless it is a dead letter or waits in the router's lane, so discarded events count too. Read-only. Not thread-safe.
  */
 final class NewerEventCounter {
-
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
     /** For all partitions together. After a timeout the counts are lower bounds. */
     private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(30);
@@ -70,45 +68,45 @@ final class NewerEventCounter {
             return Map.of();
         }
 
-        try (KafkaConsumer<byte[], byte[]> consumer = LaneChangelogReader.createConsumer(config.kafka())) {
+        // Skipping records that retention deletes meanwhile would make a count too low, and yet complete.
+        try (TopicScanner scanner = TopicScanner.strict(config.kafka())) {
             int partitions = KeyPartitions.originalCount(
-                    config, consumer.partitionsFor(rawTopic).size());
+                    config, scanner.partitionsIfAny(rawTopic).size());
             Map<Integer, List<DeadLetter>> byPartition = new TreeMap<>();
             keyed.forEach(letter -> byPartition
                     .computeIfAbsent(partitionOf(letter, partitions), any -> new ArrayList<>())
                     .add(letter));
             Map<TopicPartition, Long> routerOffsets = routerOffsets();
-            Deadline deadline = new Deadline(SCAN_TIMEOUT);
+            ScanLimit limit = ScanLimit.total(SCAN_TIMEOUT);
             Map<String, NewerCount> newer = new HashMap<>();
             byPartition.forEach((partition, partitionLetters) -> {
                 long end = routerOffsets.getOrDefault(new TopicPartition(rawTopic, partition), 0L);
-                newer.putAll(count(consumer, partition, partitionLetters, end, deadLetterIds, deadline));
+                newer.putAll(count(scanner, partition, partitionLetters, end, deadLetterIds, limit));
             });
             return newer;
         }
     }
 
     private Map<String, NewerCount> count(
-            KafkaConsumer<byte[], byte[]> consumer,
+            TopicScanner scanner,
             int partition,
             List<DeadLetter> letters,
             long end,
             Set<String> deadLetterIds,
-            Deadline deadline) {
+            ScanLimit limit) {
         LaneChangelogReader waiting = new LaneChangelogReader(Topics.EVENTS);
         boolean isComplete = waiting.read(
-                consumer, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), partition), deadline);
+                scanner, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), partition), limit);
         Tally tally = new Tally(letters, deadLetterIds, waiting);
         TopicPartition from = new TopicPartition(rawTopic, partition);
-        // The client logs a warning for each offset of a partition that is not assigned.
-        consumer.assign(List.of(from));
-        long logStart = consumer.beginningOffsets(List.of(from)).getOrDefault(from, 0L);
+        long logStart = scanner.beginningOffsets(List.of(from)).getOrDefault(from, 0L);
         long first =
                 letters.stream().mapToLong(letter -> offset(letter) + 1).min().orElse(0);
         // In a recreated topic every record is newer, so read from the start.
         boolean isRecreated = end < first;
         long start = isRecreated ? logStart : Math.max(logStart, first);
-        isComplete &= scan(consumer, from, start, end, tally, deadline);
+        isComplete &= scanner.scan(Map.of(from, start), Map.of(from, end), limit, tally::add)
+                .isComplete();
         tally.accumulate();
         Map<String, NewerCount> newer = new HashMap<>();
         for (DeadLetter letter : letters) {
@@ -116,31 +114,6 @@ final class NewerEventCounter {
             newer.put(letter.key(), new NewerCount(tally.newerThan(letter), isComplete && !isTrimmed));
         }
         return newer;
-    }
-
-    /** The partition must be assigned. */
-    private static boolean scan(
-            KafkaConsumer<byte[], byte[]> consumer,
-            TopicPartition partition,
-            long start,
-            long end,
-            Tally tally,
-            Deadline deadline) {
-        if (start >= end) {
-            return true;
-        }
-        consumer.seek(partition, start);
-        while (consumer.position(partition) < end) {
-            if (deadline.isExpired()) {
-                return false;
-            }
-            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
-                if (record.offset() < end) {
-                    tally.add(record);
-                }
-            }
-        }
-        return true;
     }
 
     private Map<TopicPartition, Long> routerOffsets() {

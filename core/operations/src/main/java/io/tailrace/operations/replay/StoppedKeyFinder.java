@@ -1,5 +1,7 @@
 package io.tailrace.operations.replay;
 
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
@@ -8,7 +10,6 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.lanes.LaneChangelogReader;
-import io.tailrace.operations.lanes.LaneChangelogReader.Deadline;
 import io.tailrace.operations.replay.DeadLetterRows.KeyStates;
 import java.time.Duration;
 import java.util.HashMap;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -82,20 +82,20 @@ public final class StoppedKeyFinder {
             return StoppedKeys.NONE;
         }
 
-        try (KafkaConsumer<byte[], byte[]> consumer = LaneChangelogReader.createConsumer(config.kafka())) {
-            if (consumer.partitionsFor(changelog).isEmpty()) {
+        try (TopicScanner scanner = TopicScanner.strict(config.kafka())) {
+            int existing = scanner.partitionsIfAny(changelog).size();
+            if (existing == 0) {
                 // The changelog was deleted or is in another cluster. Keys may still be stopped.
                 return new StoppedKeys(Map.of(), false);
             }
-            int partitions = KeyPartitions.originalCount(
-                    config, consumer.partitionsFor(changelog).size());
+            int partitions = KeyPartitions.originalCount(config, existing);
             LaneChangelogReader rows = new LaneChangelogReader(keyed.get(0).channel());
-            Deadline deadline = new Deadline(READ_TIMEOUT);
+            ScanLimit limit = ScanLimit.total(READ_TIMEOUT);
             boolean isComplete = true;
             Set<Integer> partitionsToRead = new HashSet<>();
             keyed.forEach(letter -> partitionsToRead.add(NewerEventCounter.partitionOf(letter, partitions)));
             for (int partition : partitionsToRead) {
-                isComplete &= rows.read(consumer, new TopicPartition(changelog, partition), deadline);
+                isComplete &= rows.read(scanner, new TopicPartition(changelog, partition), limit);
             }
             Map<String, StoppedKey> stoppedKeys = new HashMap<>();
             keyed.stream()

@@ -1,8 +1,9 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.ScanResult;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
@@ -18,18 +19,14 @@ import io.tailrace.operations.TimeWindow;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +36,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RawEventScan implements AutoCloseable {
 
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
 
     /** A margin for the seek: record timestamps use the engine's clock, but the window uses the database's. */
@@ -55,7 +51,7 @@ public final class RawEventScan implements AutoCloseable {
 
     private final TailraceConfig config;
     private final SubscriptionConfig subscription;
-    private final KafkaConsumer<byte[], byte[]> consumer;
+    private final TopicScanner scanner;
 
     private final Map<TopicPartition, Long> lastEnds = new HashMap<>();
     private @Nullable RefusedEvents refused;
@@ -64,106 +60,73 @@ public final class RawEventScan implements AutoCloseable {
     public RawEventScan(TailraceConfig config, SubscriptionConfig subscription) {
         this.config = config;
         this.subscription = subscription;
-        this.consumer = KafkaClients.consumer(ClientSettings.consumer(config.kafka()));
+        this.scanner = TopicScanner.strict(config.kafka());
     }
 
     /** Returns the first retained offset of each partition. */
     List<Long> startOffsets() {
-        List<TopicPartition> partitions = assignPartitions();
-        Map<TopicPartition, Long> offsets = consumer.beginningOffsets(partitions);
+        List<TopicPartition> partitions = partitions();
+        Map<TopicPartition, Long> offsets = scanner.beginningOffsets(partitions);
         return partitions.stream().map(each -> offsets.getOrDefault(each, 0L)).toList();
     }
 
     /**
-     * Visits the events that were committed in the window, up to the present end of the topic.
+     * Visits the events that were committed in the window, up to the present end of the topic. It must read
+     * that far, because a recovery appends old events.
      *
      * @return the number of events that were left out, because their payload was too large for the topic
      * @throws OperationFailedException if the topic cannot be read
      */
     public long read(TimeWindow window, BatchVisitor visitor) throws SQLException {
-        return readTo(seek(assignPartitions(), window.since()), window, visitor);
+        long since = window.since().isAfter(Instant.EPOCH.plus(CLOCK_SKEW))
+                ? window.since().minus(CLOCK_SKEW).toEpochMilli()
+                : 0;
+        Map<TopicPartition, Long> ends = scanner.endOffsets(partitions());
+        Map<TopicPartition, Long> from = new HashMap<>(ends);
+        from.putAll(scanner.offsetsSince(ends.keySet(), since));
+        return readRange(from, ends, window, visitor);
     }
 
     /** Visits the events of the window that have arrived since the last read began. */
     void readOn(TimeWindow window, BatchVisitor visitor) throws SQLException {
-        lastEnds.forEach(consumer::seek);
-        readTo(new HashMap<>(consumer.endOffsets(lastEnds.keySet())), window, visitor);
+        readRange(Map.copyOf(lastEnds), scanner.endOffsets(lastEnds.keySet()), window, visitor);
     }
 
-    private long readTo(Map<TopicPartition, Long> ends, TimeWindow window, BatchVisitor visitor) throws SQLException {
+    private long readRange(
+            Map<TopicPartition, Long> from, Map<TopicPartition, Long> ends, TimeWindow window, BatchVisitor visitor)
+            throws SQLException {
         RefusedEvents leftOut = refused == null ? RefusedEvents.read(config) : refused;
         refused = leftOut;
         omitted = 0;
         lastEnds.putAll(ends);
-        consumer.resume(ends.keySet());
-        while (!ends.isEmpty()) {
-            List<Event> events = select(poll(ends), window, leftOut);
+        ScanResult result = scanner.scanBatches(from, ends, ScanLimit.idle(READ_TIMEOUT), records -> {
+            List<Event> events = select(records, window, leftOut);
             if (!events.isEmpty()) {
                 visitor.visit(events);
             }
+        });
+        if (!result.isComplete()) {
+            throw new OperationFailedException("Kafka returned no records of " + result.timedOut()
+                    + " in time: check the brokers and repeat the command");
         }
         return omitted;
     }
 
     @Override
     public void close() {
-        consumer.close();
+        scanner.close();
     }
 
-    /** Call it before any offset lookup. The client logs a warning for each offset of an unassigned partition. */
-    private List<TopicPartition> assignPartitions() {
+    private List<TopicPartition> partitions() {
         String topic = config.topicNames().rawEvents();
-        int count = consumer.partitionsFor(topic).size();
+        int count = scanner.partitionsIfAny(topic).size();
         if (count == 0) {
             throw new OperationFailedException(
                     "topic " + topic + " does not exist: check namespace and kafka in the configuration");
         }
-        List<TopicPartition> partitions = IntStream.range(0, count)
+        return IntStream.range(0, count)
                 .mapToObj(n -> new TopicPartition(topic, n))
                 .toList();
-        consumer.assign(partitions);
-        return partitions;
-    }
-
-    /**
-     * Seeks to the start of the window and returns the end offsets. Reading must continue to the end, because a
-     * recovery appends old events.
-     */
-    private Map<TopicPartition, Long> seek(List<TopicPartition> partitions, Instant since) {
-        long from = since.isAfter(Instant.EPOCH.plus(CLOCK_SKEW))
-                ? since.minus(CLOCK_SKEW).toEpochMilli()
-                : 0;
-        Map<TopicPartition, Long> ends = new HashMap<>(consumer.endOffsets(partitions));
-        Map<TopicPartition, OffsetAndTimestamp> starts =
-                consumer.offsetsForTimes(partitions.stream().collect(Collectors.toMap(each -> each, each -> from)));
-        ends.forEach((partition, end) -> {
-            OffsetAndTimestamp start = starts.get(partition);
-            consumer.seek(partition, start == null ? end : start.offset());
-        });
-        return ends;
-    }
-
-    /** Reads the next records, and removes finished partitions from {@code ends}. */
-    private List<ConsumerRecord<byte[], byte[]>> poll(Map<TopicPartition, Long> ends) {
-        List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-        long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
-        while (records.isEmpty() && !ends.isEmpty()) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new OperationFailedException("Kafka returned no records of " + ends.keySet()
-                        + " in time: check the brokers and repeat the command");
-            }
-            var polled = consumer.poll(POLL_TIMEOUT);
-            Map.copyOf(ends).forEach((partition, end) -> {
-                polled.records(partition).stream()
-                        .filter(record -> record.offset() < end)
-                        .forEach(records::add);
-                if (consumer.position(partition) >= end) {
-                    consumer.pause(List.of(partition));
-                    ends.remove(partition);
-                }
-            });
-        }
-        return records;
     }
 
     private List<Event> select(List<ConsumerRecord<byte[], byte[]>> records, TimeWindow window, RefusedEvents leftOut) {

@@ -3,7 +3,10 @@ package io.tailrace.operations.replay.job;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicFollower;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
@@ -15,14 +18,13 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.lanes.LaneChangelogReader;
-import io.tailrace.operations.lanes.LaneChangelogReader.Deadline;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.DeadLetterRows;
 import io.tailrace.operations.replay.DeadLetterRows.Result;
 import io.tailrace.operations.replay.DeadLetterRows.Row;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,7 +37,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
 
@@ -173,7 +174,7 @@ final class ReplayEvidence {
     /** Comparing offsets is not enough, because the router need not commit past transaction markers. */
     private boolean hasUnreadReplay() {
         try (Admin kafka = KafkaClients.admin(config.kafka());
-                KafkaConsumer<byte[], byte[]> consumer = LaneChangelogReader.createConsumer(config.kafka())) {
+                TopicScanner scanner = TopicScanner.strict(config.kafka())) {
             List<TopicPartition> partitions =
                     AdminCalls.listPartitions(kafka, List.of(config.topicNames().retry(channel)));
             Map<TopicPartition, Long> ends = AdminCalls.listOffsets(kafka, partitions, OffsetSpec.latest());
@@ -181,21 +182,15 @@ final class ReplayEvidence {
             AdminCalls.committedOffsets(kafka, config.namespace().routerApplicationId())
                     .forEach((partition, read) ->
                             starts.computeIfPresent(partition, (any, start) -> Math.max(start, read.offset())));
-            consumer.assign(partitions);
-            starts.forEach(consumer::seek);
-            Deadline deadline = new Deadline(Duration.ofSeconds(10));
-            while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(50))) {
-                    Headers headers = KafkaHeaders.fromKafka(record.headers());
-                    if (isFromJob(headers) && headers.kind().equals(Optional.of(RecordKind.REPLAY))) {
-                        return true;
-                    }
+            List<Headers> unread = new ArrayList<>();
+            ScanLimit limit = ScanLimit.total(Duration.ofSeconds(10));
+            ScanResult result = scanner.scan(starts, ends, limit, any -> !unread.isEmpty(), record -> {
+                Headers headers = KafkaHeaders.fromKafka(record.headers());
+                if (isFromJob(headers) && headers.kind().equals(Optional.of(RecordKind.REPLAY))) {
+                    unread.add(headers);
                 }
-                if (deadline.isExpired()) {
-                    return true;
-                }
-            }
-            return false;
+            });
+            return !unread.isEmpty() || !result.isComplete();
         } catch (OffsetOutOfRangeException trimmedMeanwhile) {
             return true;
         }

@@ -1,0 +1,59 @@
+package io.tailrace.system.repository;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks that each way of reading from Kafka exists once, so that its handling of markers and timeouts is mended once. */
+class ReadingRulesTest {
+
+    private static final String ROOT = "io.tailrace.";
+
+    /** A checker that shared the product's code could repeat its mistake. */
+    private static final String[] CHECKERS = {
+        ROOT + "proof..", ROOT + "benchmarks..", ROOT + "testkit..", ROOT + "embedded.harness.."
+    };
+
+    /** {@code verify} must not read with the code that recovers and reconciles, for the same reason. */
+    private static final String INDEPENDENT_READER = "operations.verify.WindowReader";
+
+    @Test
+    void onlyTheScannerAndGroupMembersPoll() {
+        noClassesBut(
+                        "broker.read.TopicScanner",
+                        // Members of a consumer group, which poll until they are stopped.
+                        "executor.consumer.ExecutorConsumer",
+                        "executor.consumer.AssignedPartitions",
+                        "executor.scrub.SecretScrubber",
+                        "router.topology.GatedConsumer",
+                        INDEPENDENT_READER,
+                        "router.background.RouterBacklogMonitor",
+                        "operations.progress.ConsumerLagCheck",
+                        "operations.progress.KafkaProgress")
+                .should()
+                .accessTargetWhere(describe(
+                        "the target polls a Kafka consumer",
+                        access -> access.getTargetOwner().isAssignableTo("org.apache.kafka.clients.consumer.Consumer")
+                                && access.getName().equals("poll")))
+                .because("TopicScanner reads ranges of offsets, and RecordFetcher single records")
+                .check(ProductClasses.ALL);
+    }
+
+    /** Also leaves out the checkers, and the nested classes of those named. */
+    private static GivenClassesConjunction noClassesBut(String... names) {
+        Set<String> exempt = Stream.of(names).map(name -> ROOT + name).collect(Collectors.toSet());
+        return noClasses()
+                .that(describe(
+                        "are not one of " + List.of(names),
+                        (JavaClass type) -> !exempt.contains(type.getName().split("\\$", 2)[0])))
+                .and()
+                .resideOutsideOfPackages(CHECKERS);
+    }
+}
