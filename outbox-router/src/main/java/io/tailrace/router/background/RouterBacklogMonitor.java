@@ -1,10 +1,11 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.offsets.GroupProgress;
+import io.tailrace.broker.offsets.PartitionBacklog;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.CommitTime;
@@ -15,13 +16,11 @@ import io.tailrace.router.metrics.BacklogMetrics;
 import io.tailrace.router.metrics.BacklogMetrics.Backlog;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
@@ -35,7 +34,7 @@ public final class RouterBacklogMonitor implements AutoCloseable {
 
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
     /** Per partition and measurement. */
     private static final int MAX_SAMPLE_ROWS = 200;
@@ -46,7 +45,7 @@ public final class RouterBacklogMonitor implements AutoCloseable {
     private final String group;
     private final Set<String> topics;
     private final BacklogMetrics pending;
-    private final KafkaConsumer<byte[], byte[]> consumer;
+    private final TopicScanner scanner;
     private final BackgroundLoop task;
 
     /**
@@ -68,16 +67,16 @@ public final class RouterBacklogMonitor implements AutoCloseable {
             Set<String> topics,
             BacklogMetrics pending,
             Duration interval) {
-        Map<String, Object> settings = ClientSettings.consumer(kafka);
-
-        settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_SAMPLE_ROWS);
-        settings.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
-        settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
         this.admin = admin;
         this.group = group;
         this.topics = Set.copyOf(topics);
         this.pending = pending;
-        this.consumer = KafkaClients.consumer(settings);
+        this.scanner = new TopicScanner(
+                kafka,
+                Map.of(
+                        ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_SAMPLE_ROWS,
+                        ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES,
+                        ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES));
         this.task = BackgroundTasks.start("backlog metrics", Duration.ZERO, interval, () -> {
             try {
                 measure();
@@ -91,48 +90,23 @@ public final class RouterBacklogMonitor implements AutoCloseable {
     @Override
     public void close() {
         task.close();
-        consumer.close(Duration.ofSeconds(1));
+        scanner.close();
     }
 
     private void measure() {
-        Map<TopicPartition, Long> committed = new HashMap<>();
-        AdminCalls.committedOffsets(admin, group).forEach((partition, at) -> committed.put(partition, at.offset()));
-        committed.keySet().removeIf(partition -> !topics.contains(partition.topic()));
-        // Keep all partitions assigned, because the consumer warns about responses for unassigned ones.
-        if (!consumer.assignment().equals(committed.keySet())) {
-            consumer.assign(committed.keySet());
-        }
-        committed.forEach(consumer::seek);
-        consumer.pause(committed.keySet());
-        Map<TopicPartition, Long> ends = consumer.endOffsets(committed.keySet());
+        GroupProgress progress = GroupProgress.read(admin, group).only(partition -> topics.contains(partition.topic()));
+        Map<TopicPartition, Map<String, Backlog>> samples = new HashMap<>();
+        Map<TopicPartition, PartitionBacklog> measured = progress.backlog(
+                scanner,
+                ScanLimit.idle(READ_TIMEOUT),
+                MAX_SAMPLE_ROWS,
+                record -> count(
+                        samples.computeIfAbsent(TopicScanner.partitionOf(record), any -> new HashMap<>()), record));
         Map<String, Backlog> backlogs = new HashMap<>();
-        committed.forEach((partition, offset) -> {
-            long end = ends.getOrDefault(partition, offset);
-            if (offset < end) {
-                measurePartition(partition, offset, end)
-                        .forEach((source, backlog) -> backlogs.merge(source, backlog, Backlog::plus));
-            }
-        });
+        measured.forEach(
+                (partition, whole) -> extrapolate(samples.getOrDefault(partition, Map.of()), whole.sampleFactor())
+                        .forEach((source, backlog) -> backlogs.merge(source, backlog, Backlog::plus)));
         pending.update(backlogs);
-    }
-
-    /** Returns a partition's backlog by source. Reads records, because transaction markers also use offsets. */
-    private Map<String, Backlog> measurePartition(TopicPartition partition, long from, long end) {
-        consumer.resume(List.of(partition));
-        Map<String, Backlog> sample = new HashMap<>();
-        int rows = 0;
-        while (rows < MAX_SAMPLE_ROWS && consumer.position(partition) < end) {
-            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
-                if (record.offset() < end) {
-                    rows++;
-                    count(sample, record);
-                }
-            }
-        }
-        consumer.pause(List.of(partition));
-        long read = consumer.position(partition) - from;
-        long remaining = Math.max(0, end - consumer.position(partition));
-        return remaining == 0 || read == 0 ? sample : extrapolate(sample, 1 + (double) remaining / read);
     }
 
     private static void count(Map<String, Backlog> sample, ConsumerRecord<byte[], byte[]> record) {

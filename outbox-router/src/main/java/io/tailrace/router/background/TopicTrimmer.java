@@ -3,6 +3,7 @@ package io.tailrace.router.background;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
@@ -25,7 +26,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
@@ -192,7 +192,7 @@ public final class TopicTrimmer implements AutoCloseable {
     }
 
     private void trim(String topic, ReaderGroups readers) {
-        List<Map<TopicPartition, OffsetAndMetadata>> readerOffsets = readerOffsets(topic, readers);
+        List<Map<TopicPartition, Long>> readerOffsets = readerOffsets(topic, readers);
         List<TopicPartition> partitions = AdminCalls.listPartitions(admin, List.of(topic));
         Map<TopicPartition, Long> logStart = AdminCalls.listOffsets(admin, partitions, OffsetSpec.earliest());
         Map<TopicPartition, Long> recent =
@@ -201,7 +201,7 @@ public final class TopicTrimmer implements AutoCloseable {
         for (TopicPartition partition : partitions) {
             List<OptionalLong> committed = readerOffsets.stream()
                     .map(group -> group.get(partition))
-                    .map(each -> each == null ? OptionalLong.empty() : OptionalLong.of(each.offset()))
+                    .map(each -> each == null ? OptionalLong.empty() : OptionalLong.of(each))
                     .toList();
             long trimOffset = trimOffset(committed, recent.getOrDefault(partition, NO_OFFSET));
             if (trimOffset > logStart.getOrDefault(partition, 0L)) {
@@ -230,16 +230,16 @@ public final class TopicTrimmer implements AutoCloseable {
         return firstRecent < 0 ? minCommitted : Math.min(minCommitted, firstRecent);
     }
 
-    private List<Map<TopicPartition, OffsetAndMetadata>> readerOffsets(String topic, ReaderGroups readers) {
+    private List<Map<TopicPartition, Long>> readerOffsets(String topic, ReaderGroups readers) {
         Set<String> groups = Stream.concat(
                         AdminCalls.await(admin.listGroups().all()).stream().map(GroupListing::groupId),
                         registeredGroups.apply(topic).stream())
                 .filter(readers::mayInclude)
                 .collect(Collectors.toSet());
         groups.addAll(readers.known());
-        List<Map<TopicPartition, OffsetAndMetadata>> all = new ArrayList<>();
+        List<Map<TopicPartition, Long>> all = new ArrayList<>();
         for (String group : groups) {
-            Map<TopicPartition, OffsetAndMetadata> committed = committed(group);
+            Map<TopicPartition, Long> committed = committed(group);
             if (committed.isEmpty() && !readers.known().contains(group) && loggedGroups.add(group)) {
                 LOG.warn(
                         "A topic keeps growing: its processed records are not deleted while a consumer group that reads it has no offsets: topic={} group={}. Start"
@@ -254,9 +254,9 @@ public final class TopicTrimmer implements AutoCloseable {
         return all;
     }
 
-    private Map<TopicPartition, OffsetAndMetadata> committed(String group) {
+    private Map<TopicPartition, Long> committed(String group) {
         try {
-            return AdminCalls.committedOffsets(admin, group);
+            return GroupProgress.read(admin, group).finishedUpTo();
         } catch (GroupAuthorizationException e) {
             throw new KafkaException("this user may not describe a consumer group that reads the topic. "
                     + KafkaErrors.grantAdvice("<broker>", "Describe", "--group " + group));

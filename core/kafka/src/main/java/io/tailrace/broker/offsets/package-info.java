@@ -1,4 +1,7 @@
-/** Initializes, saves and restores the offsets of consumer groups, so that a group never skips records unnoticed. */
+/**
+ * Initializes, saves and restores the offsets of consumer groups, so that a group never skips records unnoticed, and
+ * tells from them how far a group has read.
+ */
 @NullMarked
 package io.tailrace.broker.offsets;
 

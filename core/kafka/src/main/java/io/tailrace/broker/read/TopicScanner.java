@@ -38,6 +38,8 @@ public final class TopicScanner implements AutoCloseable {
     /** G1 treats a buffer of 512 KiB as humongous, and then marks the whole heap if that is well filled. */
     private static final int LOOKUP_FETCH_BYTES = 256 << 10;
 
+    private static final int PEEK_FETCH_BYTES = 16 << 10;
+
     /** Receives the records of one poll, in order within each partition. */
     public interface BatchReader<E extends Exception> {
         void read(List<ConsumerRecord<byte[], byte[]>> records) throws E;
@@ -58,6 +60,17 @@ public final class TopicScanner implements AutoCloseable {
     /** Creates a scanner that reads little beyond the records it is asked for. */
     public static TopicScanner forLookups(KafkaConfig kafka) {
         return new TopicScanner(kafka, Map.of(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, LOOKUP_FETCH_BYTES));
+    }
+
+    /** Creates a scanner for a few records of each of many partitions. */
+    public static TopicScanner forPeeking(KafkaConfig kafka) {
+        return new TopicScanner(
+                kafka,
+                Map.of(
+                        ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
+                        5,
+                        ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
+                        PEEK_FETCH_BYTES));
     }
 
     public static TopicScanner uncommitted(KafkaConfig kafka) {

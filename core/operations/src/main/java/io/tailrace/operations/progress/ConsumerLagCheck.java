@@ -1,11 +1,13 @@
 package io.tailrace.operations.progress;
 
 import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -23,10 +25,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -37,13 +35,10 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  */
 public final class ConsumerLagCheck {
 
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
-
     /** Allows open transactions to end and their markers to be written. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
-    /** @param hasMetadata whether the group's offset metadata lists unfinished records */
-    private record ConsumerGroup(String name, String group, List<String> topics, boolean hasMetadata) {}
+    private record ConsumerGroup(String name, String group, List<String> topics) {}
 
     /**
      * The result of a consumer lag check.
@@ -70,15 +65,13 @@ public final class ConsumerLagCheck {
         this.router = new ConsumerGroup(
                 "router",
                 config.namespace().routerApplicationId(),
-                isCommands ? List.of(topics.rawCommands(), topics.retry(channel)) : List.of(topics.retry(channel)),
-                false);
+                isCommands ? List.of(topics.rawCommands(), topics.retry(channel)) : List.of(topics.retry(channel)));
         this.executor = new ConsumerGroup(
                 "executor",
                 config.namespace().executorGroup(channel, config.source().name()),
                 isCommands
                         ? List.of(topics.commands(), topics.redelivery(channel))
-                        : List.of(topics.redelivery(channel)),
-                true);
+                        : List.of(topics.redelivery(channel)));
     }
 
     /** @param instantMs in epoch milliseconds */
@@ -101,20 +94,13 @@ public final class ConsumerLagCheck {
         Map<TopicPartition, Long> target = targetOffsets(admin, reader.topics(), instantMs);
         target.keySet()
                 .removeIf(partition -> partition.partition() >= config.topics().partitions());
-        Map<TopicPartition, OffsetAndMetadata> committed = AdminCalls.committedOffsets(admin, reader.group());
-        Map<TopicPartition, Long> readOffsets = new HashMap<>();
+        GroupProgress progress = GroupProgress.read(admin, reader.group());
         Map<TopicPartition, List<Long>> unfinishedOffsets = new HashMap<>();
         for (Map.Entry<TopicPartition, Long> each : target.entrySet()) {
-            OffsetAndMetadata position = committed.get(each.getKey());
-            if (position == null) {
+            OffsetMetadata metadata = progress.partitions().get(each.getKey());
+            if (metadata == null) {
                 return LagResult.lagging(
                         "the %s has no committed offset for %s".formatted(reader.name(), each.getKey()));
-            }
-            OffsetMetadata metadata = reader.hasMetadata()
-                    ? OffsetMetadata.parse(position.offset(), position.metadata())
-                    : OffsetMetadata.offsetOnly(position.offset());
-            if (metadata.readUpTo() < each.getValue()) {
-                readOffsets.put(each.getKey(), metadata.readUpTo());
             }
             List<Long> open = metadata.unfinished().stream()
                     .filter(offset -> offset < each.getValue())
@@ -123,11 +109,14 @@ public final class ConsumerLagCheck {
                 unfinishedOffsets.put(each.getKey(), open);
             }
         }
-        Optional<TopicPartition> lag =
-                readOffsets.isEmpty() ? Optional.empty() : findLaggingPartition(readOffsets, target);
-        if (lag.isPresent()) {
-            return LagResult.lagging("the %s is lagging on %s at offset %d"
-                    .formatted(reader.name(), lag.get(), readOffsets.getOrDefault(lag.get(), 0L)));
+        try (TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
+            Optional<GroupProgress.Unread> lag =
+                    progress.firstUnread(scanner, target, ScanLimit.total(READ_TIMEOUT), any -> true);
+            if (lag.isPresent()) {
+                return LagResult.lagging("the %s is lagging on %s at offset %d"
+                        .formatted(
+                                reader.name(), lag.get().partition(), lag.get().offset()));
+            }
         }
         return readUnfinished(unfinishedOffsets)
                 .map(inFlight -> new LagResult(Optional.empty(), inFlight))
@@ -164,36 +153,5 @@ public final class ConsumerLagCheck {
         }
         int target = unfinishedOffsets.values().stream().mapToInt(List::size).sum();
         return ids.size() == target ? Optional.of(new InFlightRows(keys, Set.copyOf(ids))) : Optional.empty();
-    }
-
-    /**
-     * Finds a partition with an unread record before its target offset. Comparing offsets is not enough, because a
-     * group does not commit past the last transaction marker of an idle topic.
-     */
-    private Optional<TopicPartition> findLaggingPartition(
-            Map<TopicPartition, Long> readOffsets, Map<TopicPartition, Long> target) {
-        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
-
-        // Retention may have deleted the committed offset. Deleted records and markers are not lag.
-        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
-            consumer.assign(readOffsets.keySet());
-            readOffsets.forEach(consumer::seek);
-            long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
-            List<TopicPartition> open = new ArrayList<>(readOffsets.keySet());
-            while (!open.isEmpty()) {
-                if (System.nanoTime() - deadline > 0) {
-                    return Optional.of(open.get(0));
-                }
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
-                    TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-                    if (record.offset() < target.getOrDefault(partition, 0L)) {
-                        return Optional.of(partition);
-                    }
-                }
-                open.removeIf(partition -> consumer.position(partition) >= target.getOrDefault(partition, 0L));
-            }
-            return Optional.empty();
-        }
     }
 }

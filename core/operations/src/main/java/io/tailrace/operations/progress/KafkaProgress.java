@@ -2,8 +2,11 @@ package io.tailrace.operations.progress;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.broker.offsets.GroupProgress;
+import io.tailrace.broker.offsets.PartitionBacklog;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.ScanResult;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -24,13 +27,8 @@ import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
-import org.apache.kafka.common.errors.TimeoutException;
 
 /**
  * How far the engines, the router and the executors have read, from their positions and offsets in Kafka.
@@ -66,16 +64,12 @@ public record KafkaProgress(
     }
 
     static KafkaProgress read(TailraceConfig config, Admin admin, Clock clock) {
-        Map<String, Object> settings = ClientSettings.consumer(withTimeouts(config));
-        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-        settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 5);
-        settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 16_384);
-        try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings)) {
-            return new Reader(config, admin, consumer, clock).read();
+        try (TopicScanner scanner = TopicScanner.forPeeking(withTimeouts(config))) {
+            return new Reader(config, admin, scanner, clock).read();
         }
     }
 
-    private record Reader(TailraceConfig config, Admin admin, KafkaConsumer<byte[], byte[]> consumer, Clock clock) {
+    private record Reader(TailraceConfig config, Admin admin, TopicScanner scanner, Clock clock) {
 
         KafkaProgress read() {
             Topics topics = config.topicNames();
@@ -107,31 +101,22 @@ public record KafkaProgress(
             config.eachSource()
                     .forEach(one ->
                             sources.put(Bytes.utf8(one.slot()), one.source().name()));
-            consumer.assign(Set.of(partition));
-            long end = consumer.endOffsets(Set.of(partition)).getOrDefault(partition, 0L);
-            long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
+            long end = scanner.endOffsets(Set.of(partition)).getOrDefault(partition, 0L);
+            ScanLimit limit = ScanLimit.total(READ_TIMEOUT);
             for (int tail = 20; tail <= MAX_POSITIONS && ages.size() < sources.size(); tail *= 10) {
-                consumer.seek(partition, Math.max(0, end - tail));
-                while (consumer.position(partition) < end) {
-                    for (var record : poll(deadline)) {
-                        String source = record.key() == null ? null : sources.get(Bytes.of(record.key()));
-                        if (source != null && record.value() != null) {
-                            OptionalLong time = PositionJson.findReadUpToMs(
-                                    Bytes.of(record.value()).utf8());
-                            // A first position and one of release 0.1.0 have no commit time.
-                            ages.put(source, age(time.orElse(record.timestamp())));
-                        }
+                Map<TopicPartition, Long> from = Map.of(partition, Math.max(0, end - tail));
+                ScanResult result = scanner.scan(from, Map.of(partition, end), limit, record -> {
+                    String source = record.key() == null ? null : sources.get(Bytes.of(record.key()));
+                    if (source != null && record.value() != null) {
+                        OptionalLong time = PositionJson.findReadUpToMs(
+                                Bytes.of(record.value()).utf8());
+                        // A first position and one of release 0.1.0 have no commit time.
+                        ages.put(source, age(time.orElse(record.timestamp())));
                     }
-                }
+                });
+                result.throwIfTimedOut();
             }
             return ages;
-        }
-
-        private ConsumerRecords<byte[], byte[]> poll(long deadlineNanos) {
-            if (System.nanoTime() - deadlineNanos > 0) {
-                throw new TimeoutException("reading Kafka partitions " + consumer.assignment() + " took too long");
-            }
-            return consumer.poll(Duration.ofMillis(50));
         }
 
         /** @param inputs partitions that count from their start if the group has no offset for them */
@@ -140,48 +125,19 @@ public record KafkaProgress(
             Set<String> assigned = new HashSet<>();
             members.forEach(
                     member -> member.assignment().topicPartitions().forEach(each -> assigned.add(each.topic())));
-            Map<TopicPartition, OffsetMetadata> progress = new HashMap<>();
-            Map<TopicPartition, Long> offsets = new HashMap<>();
-            inputs.forEach(partition -> progress.put(partition, OffsetMetadata.offsetOnly(0)));
-            AdminCalls.committedOffsets(admin, id).forEach((partition, committed) -> {
-                // A group keeps its offsets for topics that it no longer reads.
-                if (assigned.isEmpty() || assigned.contains(partition.topic()) || inputs.contains(partition)) {
-                    OffsetMetadata metadata = OffsetMetadata.parse(committed.offset(), committed.metadata());
-                    progress.put(partition, metadata);
-                    offsets.put(partition, metadata.readUpTo());
-                }
-            });
-            consumer.assign(progress.keySet());
-            progress.forEach((partition, metadata) -> consumer.seek(partition, metadata.offset()));
-            Map<TopicPartition, Long> ends = consumer.endOffsets(progress.keySet());
-            long backlog = 0;
-            long oldestMs = Long.MAX_VALUE;
-            for (var first : firstRecords(ends).entrySet()) {
-                OffsetMetadata metadata = Objects.requireNonNull(progress.get(first.getKey()));
-                long read = Math.max(metadata.readUpTo(), first.getValue().offset());
-                backlog += Math.max(0, ends.getOrDefault(first.getKey(), 0L) - read)
-                        + metadata.unfinished().size();
-                oldestMs = Math.min(oldestMs, first.getValue().timestamp());
-            }
-            return new Group(members.size(), offsets, backlog, age(oldestMs));
-        }
-
-        /** Offsets alone do not show a backlog, because an idle group stays before the last transaction marker. */
-        private Map<TopicPartition, ConsumerRecord<byte[], byte[]>> firstRecords(Map<TopicPartition, Long> ends) {
-            Map<TopicPartition, ConsumerRecord<byte[], byte[]>> first = new HashMap<>();
-            Set<TopicPartition> open = new HashSet<>(ends.keySet());
-            long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
-            while (true) {
-                open.removeIf(
-                        each -> first.containsKey(each) || consumer.position(each) >= ends.getOrDefault(each, 0L));
-                consumer.assign(open);
-                if (open.isEmpty()) {
-                    return first;
-                }
-                var records = poll(deadline);
-                records.partitions()
-                        .forEach(each -> first.put(each, records.records(each).get(0)));
-            }
+            // A group keeps its offsets for topics that it no longer reads.
+            GroupProgress progress = GroupProgress.read(admin, id)
+                    .only(each -> assigned.isEmpty() || assigned.contains(each.topic()) || inputs.contains(each));
+            Collection<PartitionBacklog> backlogs = progress.including(inputs)
+                    .backlog(scanner, ScanLimit.total(READ_TIMEOUT))
+                    .values();
+            long records =
+                    backlogs.stream().mapToLong(PartitionBacklog::records).sum();
+            long oldestMs = backlogs.stream()
+                    .flatMapToLong(backlog -> backlog.oldestMs().stream())
+                    .min()
+                    .orElse(Long.MAX_VALUE);
+            return new Group(members.size(), progress.readUpTo(), records, age(oldestMs));
         }
 
         private Collection<MemberDescription> members(String id) {

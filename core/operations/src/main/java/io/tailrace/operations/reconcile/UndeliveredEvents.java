@@ -2,6 +2,7 @@ package io.tailrace.operations.reconcile;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.StoredRowPrefix;
@@ -49,12 +50,11 @@ final class UndeliveredEvents {
             if (AdminCalls.describeExisting(admin, List.of(changelog)).isEmpty()) {
                 return events;
             }
-            AdminCalls.committedOffsets(admin, config.namespace().routerApplicationId())
-                    .forEach((partition, committed) -> {
-                        if (partition.topic().equals(config.topicNames().rawEvents())) {
-                            events.readUpTo.put(partition.partition(), committed.offset());
-                        }
-                    });
+            GroupProgress.read(admin, config.namespace().routerApplicationId())
+                    .only(partition ->
+                            partition.topic().equals(config.topicNames().rawEvents()))
+                    .finishedUpTo()
+                    .forEach((partition, offset) -> events.readUpTo.put(partition.partition(), offset));
         }
         Set<Waiting> rows = new HashSet<>();
         new CompactedTopicReader(config.kafka(), changelog)

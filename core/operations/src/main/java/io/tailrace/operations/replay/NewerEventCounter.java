@@ -1,9 +1,9 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.StoredRowPrefix;
@@ -117,12 +117,9 @@ final class NewerEventCounter {
     }
 
     private Map<TopicPartition, Long> routerOffsets() {
-        Map<TopicPartition, Long> routerOffsets = new HashMap<>();
         try (Admin admin = KafkaClients.admin(config.kafka())) {
-            AdminCalls.committedOffsets(admin, group)
-                    .forEach((partition, offset) -> routerOffsets.put(partition, offset.offset()));
+            return GroupProgress.read(admin, group).finishedUpTo();
         }
-        return routerOffsets;
     }
 
     /** Returns the partition of the ordering key, as all Tailrace producers compute it. */

@@ -4,7 +4,10 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.broker.read.ScanLimit;
+import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -26,6 +29,8 @@ import io.tailrace.postgres.format.PositionJson;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +41,9 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.TimeoutException;
 
 /**
  * Collects the data for {@code tailrace status}: replication slots, engine positions, consumer lag, and command and
@@ -154,8 +162,8 @@ public final class StatusCollector {
     /**
      * The lag of a consumer group on a topic.
      *
-     * @param maxRecords end offsets minus committed offsets. This is an upper bound, because transaction markers and
-     *     aborted records also take offsets; an idle group may show 1 per partition
+     * @param maxRecords the offsets from the first unfinished record to the end of each partition. This is an upper
+     *     bound, because transaction markers and aborted records after that record also take offsets
      */
     public record Lag(String reader, String topic, long maxRecords) {}
 
@@ -257,32 +265,41 @@ public final class StatusCollector {
     }
 
     private List<Lag> lags() {
-        List<Lag> lags = new ArrayList<>();
-        try (Admin admin = KafkaClients.admin(kafka)) {
-            for (SourceConfig source : config.sources()) {
-                String reader = config.sources().size() == 1 ? "executor" : "executor of " + source.name();
-                lags.addAll(lags(admin, reader, config.namespace().executorGroup(Topics.COMMANDS, source.name())));
-                for (String channel : config.subscriptionNames()) {
-                    lags.addAll(lags(
-                            admin,
-                            reader + " of " + channel,
-                            config.namespace().executorGroup(channel, source.name())));
-                }
+        Map<String, String> groups = new LinkedHashMap<>();
+        for (SourceConfig source : config.sources()) {
+            String reader = config.sources().size() == 1 ? "executor" : "executor of " + source.name();
+            groups.put(config.namespace().executorGroup(Topics.COMMANDS, source.name()), reader);
+            for (String channel : config.subscriptionNames()) {
+                groups.put(config.namespace().executorGroup(channel, source.name()), reader + " of " + channel);
             }
-            lags.addAll(lags(admin, "router", config.namespace().routerApplicationId()));
+        }
+        groups.put(config.namespace().routerApplicationId(), "router");
+        List<Lag> lags = new ArrayList<>();
+        try (Admin admin = KafkaClients.admin(kafka);
+                TopicScanner scanner = TopicScanner.forPeeking(kafka)) {
+            ScanLimit limit = ScanLimit.total(KAFKA_TIMEOUT);
+            groups.forEach((group, reader) -> lagByTopic(admin, group, scanner, limit)
+                    .forEach((topic, records) -> lags.add(new Lag(reader, topic, records))));
         }
         return lags;
     }
 
-    private static List<Lag> lags(Admin admin, String reader, String group) {
-        var committed = AdminCalls.committedOffsets(admin, group);
-        var ends = AdminCalls.listOffsets(admin, committed.keySet(), OffsetSpec.latest());
+    /** Counts up to the high watermarks, so that the records behind a hanging transaction show as lag. */
+    private static Map<String, Long> lagByTopic(Admin admin, String group, TopicScanner scanner, ScanLimit limit) {
+        GroupProgress progress = GroupProgress.read(admin, group);
+        Map<TopicPartition, Long> from = new HashMap<>(progress.finishedUpTo());
+        Map<TopicPartition, Long> ends = AdminCalls.listOffsets(admin, from.keySet(), OffsetSpec.latest());
+        try {
+            progress.only(partition -> from.getOrDefault(partition, 0L) < ends.getOrDefault(partition, 0L))
+                    .backlog(scanner, limit)
+                    .forEach((partition, backlog) -> from.put(partition, backlog.firstOffset()));
+        } catch (AuthorizationException | TimeoutException ignored) {
+            // The committed offsets also give an upper bound, and need no right to read the topics.
+        }
         Map<String, Long> byTopic = new TreeMap<>();
-        committed.forEach((partition, at) -> byTopic.merge(
-                partition.topic(), Math.max(0, ends.getOrDefault(partition, 0L) - at.offset()), Long::sum));
-        return byTopic.entrySet().stream()
-                .map(topic -> new Lag(reader, topic.getKey(), topic.getValue()))
-                .toList();
+        from.forEach((partition, offset) ->
+                byTopic.merge(partition.topic(), Math.max(0, ends.getOrDefault(partition, 0L) - offset), Long::sum));
+        return byTopic;
     }
 
     private Optional<Position> position(String slot) {

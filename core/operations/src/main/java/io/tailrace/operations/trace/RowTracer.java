@@ -1,11 +1,11 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -167,8 +167,8 @@ public final class RowTracer {
             try (Admin admin = KafkaClients.admin(config.kafka());
                     TopicSearch search = new TopicSearch(config, admin, readTimeout(config))) {
                 // Offsets, lanes, dead letters, audit feed: in this order, a row that moves on meanwhile is still seen.
-                var routed =
-                        AdminCalls.committedOffsets(admin, config.namespace().routerApplicationId());
+                var routed = GroupProgress.read(admin, config.namespace().routerApplicationId())
+                        .finishedUpTo();
                 int earlierGaps = gaps.size();
                 boolean isCommand = !rows.isEmpty() && rows.stream().allMatch(row -> row.kind.equals(Topics.COMMANDS));
                 if (!isCommand) {
@@ -197,7 +197,7 @@ public final class RowTracer {
                 }
                 rows.forEach(row -> searchTopics(search, row, raw -> {
                     var next = routed.get(new TopicPartition(raw.topic(), raw.partition()));
-                    return next != null && next.offset() > raw.offset() ? passed : State.UNROUTED;
+                    return next != null && next > raw.offset() ? passed : State.UNROUTED;
                 }));
             }
         }

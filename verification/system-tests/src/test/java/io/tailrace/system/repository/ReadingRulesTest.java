@@ -3,6 +3,7 @@ package io.tailrace.system.repository;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import java.util.List;
@@ -33,10 +34,7 @@ class ReadingRulesTest {
                         "executor.consumer.AssignedPartitions",
                         "executor.scrub.SecretScrubber",
                         "router.topology.GatedConsumer",
-                        INDEPENDENT_READER,
-                        "router.background.RouterBacklogMonitor",
-                        "operations.progress.ConsumerLagCheck",
-                        "operations.progress.KafkaProgress")
+                        INDEPENDENT_READER)
                 .should()
                 .accessTargetWhere(describe(
                         "the target polls a Kafka consumer",
@@ -44,6 +42,32 @@ class ReadingRulesTest {
                                 && access.getName().equals("poll")))
                 .because("TopicScanner reads ranges of offsets, and RecordFetcher single records")
                 .check(ProductClasses.ALL);
+    }
+
+    @Test
+    void onlyGroupProgressTellsHowFarAGroupHasRead() {
+        noClassesBut(
+                        "broker.client.AdminCalls",
+                        "broker.offsets.GroupProgress",
+                        // These save, restore or wait for the committed offsets themselves.
+                        "broker.offsets.GroupOffsetInitializer",
+                        "broker.offsets.OffsetCheckpoint",
+                        "router.streams.RouterGroupMembership",
+                        // Asks only to learn whether ACLs hide the group.
+                        "operations.subscription.SubscriptionCleaner",
+                        INDEPENDENT_READER)
+                .should()
+                .accessTargetWhere(describe(
+                        "the target lists the offsets of a group",
+                        access -> access.getName().equals("listConsumerGroupOffsets")
+                                || isMember(access, "broker.client.AdminCalls", "committedOffsets")))
+                .because("GroupProgress knows which offsets are only transaction markers")
+                .check(ProductClasses.ALL);
+    }
+
+    private static boolean isMember(JavaAccess<?> access, String owner, String name) {
+        return access.getTargetOwner().getName().equals(ROOT + owner)
+                && access.getName().equals(name);
     }
 
     /** Also leaves out the checkers, and the nested classes of those named. */

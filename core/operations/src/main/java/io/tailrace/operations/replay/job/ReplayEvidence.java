@@ -3,8 +3,8 @@ package io.tailrace.operations.replay.job;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicFollower;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.LaneKey;
@@ -24,7 +24,6 @@ import io.tailrace.operations.replay.DeadLetterRows.Result;
 import io.tailrace.operations.replay.DeadLetterRows.Row;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,7 +36,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -171,28 +169,21 @@ final class ReplayEvidence {
         }
     }
 
-    /** Comparing offsets is not enough, because the router need not commit past transaction markers. */
+    /** Reads up to the high watermarks, and so waits for the transactions that are open now. True in case of doubt. */
     private boolean hasUnreadReplay() {
         try (Admin kafka = KafkaClients.admin(config.kafka());
-                TopicScanner scanner = TopicScanner.strict(config.kafka())) {
+                TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
             List<TopicPartition> partitions =
                     AdminCalls.listPartitions(kafka, List.of(config.topicNames().retry(channel)));
             Map<TopicPartition, Long> ends = AdminCalls.listOffsets(kafka, partitions, OffsetSpec.latest());
-            Map<TopicPartition, Long> starts = AdminCalls.listOffsets(kafka, partitions, OffsetSpec.earliest());
-            AdminCalls.committedOffsets(kafka, config.namespace().routerApplicationId())
-                    .forEach((partition, read) ->
-                            starts.computeIfPresent(partition, (any, start) -> Math.max(start, read.offset())));
-            List<Headers> unread = new ArrayList<>();
-            ScanLimit limit = ScanLimit.total(Duration.ofSeconds(10));
-            ScanResult result = scanner.scan(starts, ends, limit, any -> !unread.isEmpty(), record -> {
-                Headers headers = KafkaHeaders.fromKafka(record.headers());
-                if (isFromJob(headers) && headers.kind().equals(Optional.of(RecordKind.REPLAY))) {
-                    unread.add(headers);
-                }
-            });
-            return !unread.isEmpty() || !result.isComplete();
-        } catch (OffsetOutOfRangeException trimmedMeanwhile) {
-            return true;
+            return GroupProgress.read(kafka, config.namespace().routerApplicationId())
+                    .firstUnread(scanner, ends, ScanLimit.total(Duration.ofSeconds(10)), this::isOwnReplay)
+                    .isPresent();
         }
+    }
+
+    private boolean isOwnReplay(ConsumerRecord<byte[], byte[]> record) {
+        Headers headers = KafkaHeaders.fromKafka(record.headers());
+        return isFromJob(headers) && headers.kind().equals(Optional.of(RecordKind.REPLAY));
     }
 }
