@@ -4,13 +4,12 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
-import io.tailrace.operations.StoredValues;
+import io.tailrace.operations.lanes.LaneView;
+import io.tailrace.operations.lanes.LaneView.Location;
 import io.tailrace.operations.subscription.InboxRow;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
  * The events that the router has neither published nor refused yet: those that it has not read, and those that wait in
@@ -29,11 +27,6 @@ final class UndeliveredEvents {
 
     /** Longer than a transaction of the router may stay open. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
-
-    /** The partitions of the lanes' changelog correspond to those of the raw topic. */
-    private record Waiting(int partition, LaneKey lane, Place place) {}
-
-    private record Location(int partition, Place place) {}
 
     /** The router's committed offsets, by partition of the raw topic. */
     private final Map<Integer, Long> readUpTo = new HashMap<>();
@@ -56,26 +49,10 @@ final class UndeliveredEvents {
                     .finishedUpTo()
                     .forEach((partition, offset) -> events.readUpTo.put(partition.partition(), offset));
         }
-        Set<Waiting> rows = new HashSet<>();
-        new CompactedTopicReader(config.kafka(), changelog)
-                .scan(partition -> true, READ_TIMEOUT, record -> apply(record, rows));
-        rows.forEach(row -> events.waiting.add(new Location(row.partition(), row.place())));
+        LaneView<Boolean> lanes = LaneView.of((lane, place) -> lane.channel().equals(Topics.EVENTS));
+        new CompactedTopicReader(config.kafka(), changelog).scan(partition -> true, READ_TIMEOUT, lanes::apply);
+        lanes.lanes().values().forEach(lane -> events.waiting.addAll(lane.keySet()));
         return events;
-    }
-
-    private static void apply(ConsumerRecord<byte[], byte[]> record, Set<Waiting> rows) {
-        if (record.key() == null) {
-            return;
-        }
-        LaneKey lane = StoredValues.changelogKey(record, LaneKey::read);
-        if (lane.channel().equals(Topics.EVENTS)) {
-            Waiting row = new Waiting(record.partition(), lane, StoredValues.changelogKey(record, LaneKey::placeOf));
-            if (record.value() == null) {
-                rows.remove(row);
-            } else {
-                rows.add(row);
-            }
-        }
     }
 
     /** @throws OperationFailedException if Kafka does not know how far the router has come */
@@ -85,6 +62,6 @@ final class UndeliveredEvents {
             throw new OperationFailedException("Cannot tell which events the router has published, because Kafka lacks"
                     + " its offsets or its changelog. Start the router, then repeat the command");
         }
-        return event.rawOffset() >= offset || waiting.contains(new Location(event.rawPartition(), event.place()));
+        return event.rawOffset() >= offset || waiting.contains(new Location(event.place(), event.rawPartition()));
     }
 }

@@ -6,6 +6,7 @@ import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
@@ -16,8 +17,8 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.lanes.LaneChangelogReader;
-import io.tailrace.operations.lanes.LaneChangelogReader.SourceKey;
+import io.tailrace.operations.lanes.LaneView;
+import io.tailrace.operations.lanes.LaneView.Location;
 import io.tailrace.operations.replay.Replay.NewerCount;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,7 +95,7 @@ final class NewerEventCounter {
             long end,
             Set<String> deadLetterIds,
             ScanLimit limit) {
-        LaneChangelogReader waiting = new LaneChangelogReader(Topics.EVENTS);
+        LaneView<Boolean> waiting = LaneView.ofKeys(Topics.EVENTS);
         boolean isComplete = waiting.read(
                 scanner, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), partition), limit);
         Tally tally = new Tally(letters, deadLetterIds, waiting);
@@ -128,8 +129,9 @@ final class NewerEventCounter {
         return KeyPartitions.partitionFor(key, partitions);
     }
 
-    static SourceKey keyOf(DeadLetter letter) {
-        return new SourceKey(letter.source(), letter.orderingKey().orElse(""));
+    static LaneKey keyOf(DeadLetter letter) {
+        return LaneKey.of(
+                letter.channel(), letter.source(), letter.orderingKey().orElse(""), "");
     }
 
     private static long offset(DeadLetter letter) {
@@ -140,12 +142,12 @@ final class NewerEventCounter {
     private static final class Tally {
 
         /** By key and place of a dead letter: the number of rows between it and the key's next dead letter. */
-        private final Map<SourceKey, NavigableMap<Place, Long>> counts = new HashMap<>();
+        private final Map<LaneKey, NavigableMap<Place, Long>> counts = new HashMap<>();
 
         private final Set<String> deadLetterIds;
-        private final LaneChangelogReader waiting;
+        private final LaneView<Boolean> waiting;
 
-        Tally(List<DeadLetter> letters, Set<String> deadLetterIds, LaneChangelogReader waiting) {
+        Tally(List<DeadLetter> letters, Set<String> deadLetterIds, LaneView<Boolean> waiting) {
             this.deadLetterIds = deadLetterIds;
             this.waiting = waiting;
             for (DeadLetter letter : letters) {
@@ -163,14 +165,15 @@ final class NewerEventCounter {
             if (!isEvent || orderingKey.isEmpty() || place.isEmpty()) {
                 return;
             }
-            SourceKey key = new SourceKey(headers.text(HeaderName.CE_SOURCE).orElse(""), orderingKey.get());
+            LaneKey key =
+                    LaneKey.of(Topics.EVENTS, headers.text(HeaderName.CE_SOURCE).orElse(""), orderingKey.get(), "");
             NavigableMap<Place, Long> letters = counts.get(key);
             if (letters == null
                     || deadLetterIds.contains(DeadLetterIds.of(
                             Topics.EVENTS,
                             headers.text(HeaderName.CE_ID).orElse(""),
                             headers.with(HeaderName.SEQ, place.get().text())))
-                    || waiting.contains(key, place.get())) {
+                    || waiting.lane(key).containsKey(new Location(place.get(), record.partition()))) {
                 return;
             }
             Place older = letters.lowerKey(place.get());

@@ -9,7 +9,8 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.lanes.LaneChangelogReader;
+import io.tailrace.operations.lanes.LaneView;
+import io.tailrace.operations.lanes.LaneView.Location;
 import io.tailrace.operations.replay.DeadLetterRows.KeyStates;
 import java.time.Duration;
 import java.util.HashMap;
@@ -89,7 +90,7 @@ public final class StoppedKeyFinder {
                 return new StoppedKeys(Map.of(), false);
             }
             int partitions = KeyPartitions.originalCount(config, existing);
-            LaneChangelogReader rows = new LaneChangelogReader(keyed.get(0).channel());
+            LaneView<Boolean> rows = LaneView.ofKeys(keyed.get(0).channel());
             ScanLimit limit = ScanLimit.total(READ_TIMEOUT);
             boolean isComplete = true;
             Set<Integer> partitionsToRead = new HashSet<>();
@@ -110,13 +111,13 @@ public final class StoppedKeyFinder {
     }
 
     /** Finds the rows that stop a lane, in one pass. */
-    private static Map<Place, StoppedKey> stopsOf(NavigableMap<Place, Boolean> lane) {
+    private static Map<Place, StoppedKey> stopsOf(NavigableMap<Location, Boolean> lane) {
         Map<Place, StoppedKey> stops = new HashMap<>();
         long blockedRows = 0;
-        for (Map.Entry<Place, Boolean> row : lane.descendingMap().entrySet()) {
+        for (Map.Entry<Location, Boolean> row : lane.descendingMap().entrySet()) {
             if (row.getValue()) {
                 stops.put(
-                        row.getKey(),
+                        row.getKey().place(),
                         new StoppedKey(blockedRows, lane.firstKey().equals(row.getKey())));
             } else {
                 blockedRows++;

@@ -10,21 +10,19 @@ import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Place;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.StoredValues;
+import io.tailrace.operations.lanes.LaneView;
+import io.tailrace.operations.lanes.LaneView.Location;
 import io.tailrace.operations.trace.RowProgress.State;
 import io.tailrace.operations.trace.WaitingKey.Head;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -41,10 +39,10 @@ final class EventLanes {
     private final TailraceConfig config;
     private final Secrets secrets;
     private final Clock clock = Clock.systemUTC();
-    private final Map<LaneKey, NavigableMap<Place, Head>> lanes = new HashMap<>();
+    private final LaneView<Head> view =
+            new LaneView<>((lane, place) -> lane.channel().equals(Topics.EVENTS), this::decode, MAX_ROWS);
     private @Nullable TopicFollower changelog;
     private @Nullable Instant partialUntil;
-    private int rows;
 
     EventLanes(TailraceConfig config) {
         this.config = config;
@@ -57,7 +55,7 @@ final class EventLanes {
 
     synchronized List<WaitingKey> keys(Optional<String> key, List<String> gaps) {
         catchUp(gaps);
-        return lanes.entrySet().stream()
+        return view.lanes().entrySet().stream()
                 .filter(lane -> lane.getKey().type() != LaneKey.LaneType.ROW)
                 .map(lane -> summarize(lane.getKey(), lane.getValue()))
                 .filter(each -> key.isEmpty() || each.key().equals(key))
@@ -68,13 +66,14 @@ final class EventLanes {
     /** Passes each waiting event with this id, and its queue, to the reader. */
     synchronized void find(String id, List<String> gaps, BiConsumer<Head, WaitingKey> reader) {
         catchUp(gaps);
-        lanes.forEach((key, lane) -> lane.values().stream()
-                .filter(row -> row.id().equals(id))
-                .limit(1)
-                .forEach(row -> reader.accept(row, summarize(key, lane))));
+        view.lanes()
+                .forEach((key, lane) -> lane.values().stream()
+                        .filter(row -> row.id().equals(id))
+                        .limit(1)
+                        .forEach(row -> reader.accept(row, summarize(key, lane))));
     }
 
-    private WaitingKey summarize(LaneKey key, NavigableMap<Place, Head> lane) {
+    private WaitingKey summarize(LaneKey key, NavigableMap<Location, Head> lane) {
         Optional<String> name = key.type() == LaneKey.LaneType.KEYED ? Optional.of(key.key()) : Optional.empty();
         Head head = lane.firstEntry().getValue();
         return new WaitingKey(Topics.EVENTS, key.source(), name, head, lane.size() - 1, partialUntil != null);
@@ -91,27 +90,13 @@ final class EventLanes {
     }
 
     private void clear() {
-        lanes.clear();
-        rows = 0;
+        view.clear();
         partialUntil = null;
     }
 
     private void apply(ConsumerRecord<byte[], byte[]> record) {
-        LaneKey key = StoredValues.changelogKey(record, LaneKey::read);
-        if (!key.channel().equals(Topics.EVENTS)) {
-            return;
-        }
-        Place place = StoredValues.changelogKey(record, LaneKey::placeOf);
-        NavigableMap<Place, Head> lane = lanes.computeIfAbsent(key, any -> new TreeMap<>());
-        rows -= lane.remove(place) == null ? 0 : 1;
-        if (record.value() != null && rows < MAX_ROWS) {
-            lane.put(place, decode(record));
-            rows++;
-        } else if (record.value() != null) {
+        if (!view.apply(record)) {
             partialUntil = clock.instant().plus(PARTIAL_LIFETIME);
-        }
-        if (lane.isEmpty()) {
-            lanes.remove(key);
         }
     }
 

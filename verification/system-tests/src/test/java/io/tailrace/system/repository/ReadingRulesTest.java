@@ -65,6 +65,20 @@ class ReadingRulesTest {
                 .check(ProductClasses.ALL);
     }
 
+    @Test
+    void onlyLaneViewReadsWaitingRowsFromTheChangelog() {
+        noClassesBut("operations.lanes.LaneView", "operations.verify.TopicEvidence")
+                .and()
+                .resideOutsideOfPackages(ROOT + "router..", ROOT + "broker.store..")
+                .should()
+                .accessTargetWhere(describe(
+                        "the target decodes the key of a waiting row",
+                        access -> isMember(access, "broker.store.LaneKey", "read")
+                                || isMember(access, "broker.store.LaneKey", "placeOf")))
+                .because("LaneView keeps the waiting rows that its filter selects")
+                .check(ProductClasses.ALL);
+    }
+
     private static boolean isMember(JavaAccess<?> access, String owner, String name) {
         return access.getTargetOwner().getName().equals(ROOT + owner)
                 && access.getName().equals(name);

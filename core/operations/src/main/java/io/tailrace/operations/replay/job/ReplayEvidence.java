@@ -15,9 +15,10 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.lanes.LaneView;
+import io.tailrace.operations.lanes.LaneView.Location;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.DeadLetterRows;
 import io.tailrace.operations.replay.DeadLetterRows.Result;
@@ -58,8 +59,11 @@ final class ReplayEvidence {
     private final String jobId;
     private final TopicFollower changelog;
 
-    /** The lanes that hold a row, for each place that the job replays. Places repeat across partitions. */
-    private final Map<Long, Set<LaneKey>> lanesByPlace = new HashMap<>();
+    /** The packed places of the rows that the job replays. Places repeat across partitions. */
+    private final Set<Long> places = new HashSet<>();
+
+    private final LaneView<Boolean> waiting =
+            LaneView.of((lane, place) -> lane.channel().equals(Topics.EVENTS) && places.contains(place.packed()));
 
     ReplayEvidence(TailraceConfig config, DeadLetterAdmin admin, ReplayJob job) {
         this.config = config;
@@ -74,7 +78,7 @@ final class ReplayEvidence {
     void expect(List<Row> rows, List<DeadLetter> letters) {
         if (channel.equals(Topics.EVENTS)) {
             Stream.concat(rows.stream().map(Row::place), letters.stream().map(ReplayEvidence::placeOf))
-                    .forEach(place -> lanesByPlace.put(place, new HashSet<>()));
+                    .forEach(places::add);
         }
     }
 
@@ -146,7 +150,8 @@ final class ReplayEvidence {
         if (hasUnreadReplay()) {
             return row -> Finding.WAITING;
         }
-        changelog.catchUp(ReplayStore.READ_TIMEOUT, () -> lanesByPlace.values().forEach(Set::clear), this::apply);
+        changelog.catchUp(ReplayStore.READ_TIMEOUT, waiting::clear, waiting::apply);
+        Map<Long, Set<LaneKey>> lanesByPlace = lanesByPlace();
         return row -> {
             boolean isWaiting = lanesByPlace.getOrDefault(row.place(), Set.of()).stream()
                     .filter(lane -> lane.source().equals(row.source()))
@@ -158,15 +163,15 @@ final class ReplayEvidence {
         };
     }
 
-    private void apply(ConsumerRecord<byte[], byte[]> record) {
-        LaneKey lane = StoredValues.changelogKey(record, LaneKey::read);
-        Place place = StoredValues.changelogKey(record, LaneKey::placeOf);
-        Set<LaneKey> lanes = lanesByPlace.get(place.packed());
-        if (lanes != null && record.value() == null) {
-            lanes.remove(lane);
-        } else if (lanes != null && lane.channel().equals(channel)) {
-            lanes.add(lane);
-        }
+    private Map<Long, Set<LaneKey>> lanesByPlace() {
+        Map<Long, Set<LaneKey>> lanes = new HashMap<>();
+        waiting.lanes().forEach((lane, rows) -> {
+            for (Location row : rows.keySet()) {
+                lanes.computeIfAbsent(row.place().packed(), any -> new HashSet<>())
+                        .add(lane);
+            }
+        });
+        return lanes;
     }
 
     /** Reads up to the high watermarks, and so waits for the transactions that are open now. True in case of doubt. */

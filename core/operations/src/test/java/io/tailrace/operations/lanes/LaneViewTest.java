@@ -1,0 +1,76 @@
+package io.tailrace.operations.lanes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Place;
+import io.tailrace.operations.lanes.LaneView.Location;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class LaneViewTest {
+
+    private static final LaneKey ORDER = LaneKey.of(Topics.EVENTS, "shop", "order", "");
+    private static final LaneKey DESTINATION = LaneKey.ofDestination(Topics.EVENTS, "shop", "sales");
+
+    @Test
+    void keepsTheSelectedRowsInOrderUntilTheyLeave() {
+        LaneView<Boolean> view = LaneView.ofKeys(Topics.EVENTS);
+        view.apply(record(ORDER, at(9, 0), RowState.WAITING));
+        view.apply(record(ORDER, at(3, 0), RowState.WAITING));
+        view.apply(record(ORDER, at(3, 0), RowState.STOPPED));
+        view.apply(record(DESTINATION, at(4, 0), RowState.WAITING));
+        view.apply(record(LaneKey.of(Topics.COMMANDS, "shop", "order", ""), at(5, 0), RowState.WAITING));
+
+        assertThat(view.lanes()).containsOnlyKeys(ORDER);
+        assertThat(view.lane(ORDER)).containsExactly(Map.entry(at(3, 0), true), Map.entry(at(9, 0), false));
+
+        view.apply(record(ORDER, at(3, 0), null));
+        view.apply(record(ORDER, at(9, 0), null));
+        assertThat(view.lanes()).isEmpty();
+    }
+
+    @Test
+    void rowsOfTwoPartitionsWaitForOneDestinationAtTheSamePlace() {
+        LaneView<Boolean> view = LaneView.of((lane, place) -> true);
+        view.apply(record(DESTINATION, at(7, 0), RowState.WAITING));
+        view.apply(record(DESTINATION, at(7, 1), RowState.WAITING));
+        assertThat(view.lane(DESTINATION)).hasSize(2);
+
+        view.apply(record(DESTINATION, at(7, 0), null));
+        assertThat(view.lane(DESTINATION)).containsOnlyKeys(at(7, 1));
+    }
+
+    @Test
+    void fullViewLeavesOutNewRowsOnly() {
+        LaneView<Integer> view = new LaneView<>((lane, place) -> true, ConsumerRecord::partition, 1);
+        assertThat(view.apply(record(ORDER, at(1, 0), RowState.WAITING))).isTrue();
+        assertThat(view.apply(record(ORDER, at(2, 0), RowState.WAITING))).isFalse();
+        assertThat(view.apply(record(ORDER, at(1, 0), RowState.STOPPED))).isTrue();
+        assertThat(view.apply(record(ORDER, at(1, 0), null))).isTrue();
+        assertThat(view.apply(record(ORDER, at(3, 0), RowState.WAITING))).isTrue();
+        assertThat(view.lane(ORDER)).containsOnlyKeys(at(3, 0));
+    }
+
+    private static Location at(long offset, int partition) {
+        return new Location(new Place(1, offset), partition);
+    }
+
+    /** @param state null for a tombstone */
+    private static ConsumerRecord<byte[], byte[]> record(LaneKey lane, Location row, @Nullable RowState state) {
+        byte[] value = state == null
+                ? null
+                : new StoredRowPrefix(row.place(), state)
+                        .writeTo(new ByteWriter(16))
+                        .toBytes()
+                        .array();
+        return new ConsumerRecord<>(
+                "changelog", row.partition(), 0, lane.rowKey(row.place()).array(), value);
+    }
+}
