@@ -1,15 +1,14 @@
 package io.tailrace.router.background;
 
 import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.destination.ChannelStates;
+import io.tailrace.router.metrics.DeadLetterCounter;
 import io.tailrace.router.metrics.DeadLetterMetrics;
 import io.tailrace.router.metrics.RouterMetrics;
 import java.time.Duration;
@@ -29,7 +28,7 @@ import org.apache.kafka.common.errors.TimeoutException;
  * Consumes the dead letter topics in the background to keep the dead letter metrics current.
  *
  * <p>It needs its own consumer, because the topology does not read these topics and operators also write to them. Only
- * the row id, reason and time of each dead letter are kept. Every router instance counts all partitions.
+ * hashes, the reason and the time of each dead letter are kept. Every router instance counts all partitions.
  */
 public final class DeadLetterMonitor implements AutoCloseable {
 
@@ -46,6 +45,7 @@ public final class DeadLetterMonitor implements AutoCloseable {
     private final TopicScanner scanner;
     private final Supplier<Map<String, FollowedTopic>> topics;
     private final Map<String, FollowedTopic> followed = new HashMap<>();
+    private final Map<String, DeadLetterCounter> counters = new HashMap<>();
 
     /** The next offset to count in each partition of the followed topics. */
     private final Map<TopicPartition, Long> positions = new HashMap<>();
@@ -128,6 +128,7 @@ public final class DeadLetterMonitor implements AutoCloseable {
             if (!added.isEmpty()) {
                 positions.putAll(scanner.beginningOffsets(added));
                 followed.put(name, topic);
+                counters.put(name, new DeadLetterCounter(topic.gauges()));
             }
         });
     }
@@ -144,23 +145,13 @@ public final class DeadLetterMonitor implements AutoCloseable {
 
     private void forget(String topic) {
         Objects.requireNonNull(followed.remove(topic)).gauges().clear();
+        counters.remove(topic);
         positions.keySet().removeIf(partition -> partition.topic().equals(topic));
     }
 
     private void count(ConsumerRecord<byte[], byte[]> record) {
         // If the scan fails later, the next one must not count this record again.
         positions.put(TopicScanner.partitionOf(record), record.offset() + 1);
-        FollowedTopic topic = followed.get(record.topic());
-        if (topic == null || record.key() == null) {
-            return;
-        }
-        DeadLetterMetrics gauges = topic.gauges();
-        Bytes rowId = Bytes.of(record.key());
-        if (record.value() == null) {
-            gauges.onTombstone(rowId);
-        } else {
-            gauges.onDeadLetter(
-                    rowId, KafkaHeaders.fromKafka(record.headers()).reason().orElse(null), record.timestamp());
-        }
+        Objects.requireNonNull(counters.get(record.topic())).add(record);
     }
 }

@@ -1,15 +1,17 @@
 package io.tailrace.router.metrics;
 
+import io.tailrace.contract.record.Bytes;
+
 /**
- * A compact hash table from a dead letter's hashed row id to its reason and time, used for metrics. It uses linear
- * probing and 13 bytes per slot. A collision of the 64-bit hashes is very unlikely and would only lower a count by one.
- * Not thread-safe.
+ * A compact hash table from a hashed id to a small tag and a 32-bit value, such as a dead letter's reason and time. It
+ * is used for metrics, with linear probing and 13 bytes per slot. A collision of the 64-bit hashes is very unlikely and
+ * would only change a count by one. Not thread-safe.
  */
 final class DeadLetterHashTable {
 
     private static final int MIN_SLOTS = 64;
 
-    /** Returned by {@link #remove} if the id is absent. */
+    /** Returned by {@link #remove} and {@link #valueOf} if the id is absent. */
     static final long NONE = -1;
 
     /** Returned by {@link #oldest()} if the table is empty. */
@@ -22,6 +24,16 @@ final class DeadLetterHashTable {
 
     private int size;
 
+    /** 64-bit FNV-1a with a final mix, because ids often differ in only a few characters. */
+    static long hash(Bytes id) {
+        long hash = 0xcbf29ce484222325L;
+        for (byte each : id.array()) {
+            hash = (hash ^ (each & 0xff)) * 0x100000001b3L;
+        }
+        hash = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;
+        return hash ^ (hash >>> 33);
+    }
+
     int size() {
         return size;
     }
@@ -30,7 +42,7 @@ final class DeadLetterHashTable {
      * Adds an id, which must be absent.
      *
      * @param reason from 0 to 126
-     * @param second epoch seconds
+     * @param second epoch seconds, or any other unsigned 32-bit value
      */
     void put(long id, int reason, long second) {
         if (4L * (size + 1) > 3L * ids.length) {
@@ -42,10 +54,7 @@ final class DeadLetterHashTable {
 
     /** Removes an id and returns {@code second * 128 + reason}, or {@link #NONE} if it is absent. */
     long remove(long id) {
-        int slot = slot(id);
-        while (reasons[slot] != 0 && ids[slot] != id) {
-            slot = next(slot);
-        }
+        int slot = find(id);
         if (reasons[slot] == 0) {
             return NONE;
         }
@@ -56,6 +65,21 @@ final class DeadLetterHashTable {
             resize(ids.length / 2);
         }
         return found;
+    }
+
+    /** Returns the 32-bit value of an id, or {@link #NONE} if it is absent. */
+    long valueOf(long id) {
+        int slot = find(id);
+        return reasons[slot] == 0 ? NONE : Integer.toUnsignedLong(seconds[slot]);
+    }
+
+    /** Returns the slot of the id, or an empty one. */
+    private int find(long id) {
+        int slot = slot(id);
+        while (reasons[slot] != 0 && ids[slot] != id) {
+            slot = next(slot);
+        }
+        return slot;
     }
 
     /** Scans the table for the earliest time, in epoch seconds. */

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gauges for the number and age of a channel's current dead letters, fed from its dead letter topic. They are NaN until
- * the topic has been read to its end once. Written by one thread, read by any.
+ * Gauges for the number and age of a channel's current dead letters, which a {@link DeadLetterCounter} feeds. They are
+ * NaN until the topic has been read to its end once. Written by one thread, read by any.
  */
 public final class DeadLetterMetrics {
 
@@ -20,6 +20,7 @@ public final class DeadLetterMetrics {
 
     private static final Reason[] REASONS = Reason.values();
 
+    private final String channel;
     private DeadLetterHashTable table = new DeadLetterHashTable();
     private final Map<Reason, AtomicInteger> counts = new EnumMap<>(Reason.class);
     /** In seconds since the epoch. */
@@ -30,6 +31,7 @@ public final class DeadLetterMetrics {
 
     /** Registers its meters: a gauge for each reason, and the age of the oldest letter. */
     public DeadLetterMetrics(MeterRegistry registry, InstantSource clock, String channel) {
+        this.channel = channel;
         for (Reason reason : Reason.values()) {
             AtomicInteger count = new AtomicInteger();
             counts.put(reason, count);
@@ -48,20 +50,24 @@ public final class DeadLetterMetrics {
                 .register(registry);
     }
 
+    String channel() {
+        return channel;
+    }
+
     /** Records a dead letter, replacing an earlier one with the same id. */
     @SuppressWarnings("EnumOrdinal") // The table is kept in memory only.
-    public void onDeadLetter(Bytes rowId, @Nullable Reason reason, long writtenAtMs) {
-        onTombstone(rowId);
+    void onDeadLetter(Bytes id, @Nullable Reason reason, long writtenAtMs) {
+        onTombstone(id);
         // An unknown reason from a newer release is counted as malformed.
         Reason counted = reason == null ? Reason.MALFORMED : reason;
         long second = Math.max(0, writtenAtMs / 1_000);
-        table.put(hash(rowId), counted.ordinal(), second);
+        table.put(DeadLetterHashTable.hash(id), counted.ordinal(), second);
         oldest = Math.min(oldest, second);
         count(counted, 1);
     }
 
-    public void onTombstone(Bytes rowId) {
-        long entry = table.remove(hash(rowId));
+    void onTombstone(Bytes id) {
+        long entry = table.remove(DeadLetterHashTable.hash(id));
         if (entry != DeadLetterHashTable.NONE) {
             isOldestRemoved |= entry >> 7 == oldest;
             if (table.size() < EAGER_SCAN_LIMIT) {
@@ -71,17 +77,7 @@ public final class DeadLetterMetrics {
         }
     }
 
-    /** 64-bit FNV-1a with a final mix, because ids often differ in only a few characters. */
-    private static long hash(Bytes rowId) {
-        long hash = 0xcbf29ce484222325L;
-        for (byte each : rowId.array()) {
-            hash = (hash ^ (each & 0xff)) * 0x100000001b3L;
-        }
-        hash = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;
-        return hash ^ (hash >>> 33);
-    }
-
-    /** Forgets all dead letters, because their topic was deleted. */
+    /** Forgets all dead letters, because their topic was deleted or truncated. */
     public void clear() {
         known = false;
         table = new DeadLetterHashTable();

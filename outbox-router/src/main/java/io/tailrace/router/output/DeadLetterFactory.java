@@ -30,6 +30,7 @@ import static io.tailrace.contract.header.HeaderName.STREAMS_TOPIC;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 
+import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -111,8 +112,8 @@ public record DeadLetterFactory(String topic, DeadLetterFormat format) {
     /** Builds the tombstone of a dead letter. The headers identify the row, since several rows may share the id. */
     public OutgoingRecord tombstone(String rowId, Headers row) {
         Headers.Builder identity = Headers.builder();
-        List.of(HeaderName.CE_SOURCE, SEQ, HeaderName.CE_PARTITIONKEY)
-                .forEach(name -> identity.putIfPresent(name, row.text(name).orElse(null)));
+        DeadLetterIds.EVENT_IDENTITY.forEach(
+                name -> identity.putIfPresent(name, row.text(name).orElse(null)));
         return new OutgoingRecord(topic, Bytes.utf8(rowId), null, identity.build());
     }
 

@@ -93,6 +93,27 @@ class TopicMetricsTest {
     }
 
     @Test
+    void deadLetterGaugesSeparateRowsThatShareAnId() {
+        String topic = config.topicNames().deadLetters(Topics.EVENTS);
+        for (String source : List.of("shop/shop", "shop/books")) {
+            Headers headers = Headers.builder()
+                    .put(HeaderName.CE_SOURCE, source)
+                    .put(HeaderName.REASON, "no-route")
+                    .build();
+            producer.send(new ProducerRecord<>(
+                    topic, 0, Bytes.utf8("a").array(), new byte[0], KafkaHeaders.toKafka(headers)));
+        }
+        producer.flush();
+        DeadLetterMetrics gauges = new DeadLetterMetrics(registry, Clock.systemUTC(), Topics.EVENTS);
+        DeadLetterMonitor monitor = new DeadLetterMonitor(
+                config.kafka(), () -> Map.of(topic, new DeadLetterMonitor.FollowedTopic("id", gauges)));
+        try (monitor) {
+            await().atMost(TIMEOUT).until(() -> deadLetterCount("no-route") > 0);
+            assertThat(deadLetterCount("no-route")).isEqualTo(2);
+        }
+    }
+
+    @Test
     void countsUnconsumedRowsAsPendingPerSource() throws Exception {
         Topics topics = config.topicNames();
         commitOffset(0);

@@ -21,8 +21,11 @@ public final class DeadLetterIds {
     /** A command's id is unique in its table, and its sequence number changes with each replay. */
     private static final List<HeaderName> COMMAND_IDENTITY = List.of(HeaderName.CE_SOURCE);
 
-    /** A sequence number is unique within a partition, and the ordering key determines the partition. */
-    private static final List<HeaderName> EVENT_IDENTITY =
+    /**
+     * The headers that identify an event's dead letter, and that a tombstone of any channel carries. A sequence number
+     * is unique within a partition, and the ordering key determines the partition.
+     */
+    public static final List<HeaderName> EVENT_IDENTITY =
             List.of(HeaderName.CE_SOURCE, HeaderName.SEQ, HeaderName.CE_PARTITIONKEY);
 
     private DeadLetterIds() {}

@@ -1,14 +1,10 @@
 package io.tailrace.broker.deadletter;
 
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -23,24 +19,17 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 /**
- * Computes the current set of dead letters by applying the records and tombstones of a dead letter topic in order.
- *
- * <ul>
- * <li>A dead letter replaces only the one with the same {@linkplain DeadLetterIds dead letter id}.
- * <li>A tombstone with {@code ce_source} removes the dead letter that its headers identify.
- * <li>Any other tombstone removes the last record of its key.
- * </ul>
+ * Keeps the current dead letters of a dead letter topic, with their ids and record keys.
  *
  * <p>A current dead letter that is not the last record of its key is <em>hidden</em>. Compaction would remove it, so
  * the router copies it. Not thread-safe.
  *
  * @param <T> the value kept in memory for each dead letter
  */
-public final class DeadLetterLog<T> {
+public final class DeadLetterLog<T> extends DeadLetterFold {
 
     private record Entry<T>(String recordKey, T kept) {}
 
-    private final String channel;
     private final Function<LatestRecord, Optional<T>> mapper;
 
     private final Map<String, Entry<T>> entriesById = new LinkedHashMap<>();
@@ -50,7 +39,7 @@ public final class DeadLetterLog<T> {
 
     /** @param mapper returns empty to drop a dead letter, which then takes no memory */
     public DeadLetterLog(String channel, Function<LatestRecord, Optional<T>> mapper) {
-        this.channel = channel;
+        super(channel);
         this.mapper = mapper;
     }
 
@@ -76,29 +65,42 @@ public final class DeadLetterLog<T> {
         return KafkaClients.producer(settings);
     }
 
-    public void add(ConsumerRecord<byte[], byte[]> record) {
-        if (record.key() == null) {
-            return;
+    @Override
+    protected void put(String id, String key, ConsumerRecord<byte[], byte[]> record) {
+        Optional<T> kept = mapper.apply(LatestRecord.of(record));
+        entriesById.remove(id);
+        kept.ifPresent(value -> {
+            entriesById.put(id, new Entry<>(key, value));
+            lastIdByKey.put(key, id);
+        });
+    }
+
+    @Override
+    protected void addLateCopy(String id, String key, ConsumerRecord<byte[], byte[]> record) {
+        mapper.apply(LatestRecord.of(record)).ifPresent(value -> lastIdByKey.put(key, id));
+    }
+
+    @Override
+    protected void remove(String id) {
+        entriesById.remove(id);
+    }
+
+    @Override
+    protected void removeLast(String key) {
+        String last = lastIdByKey.get(key);
+        if (last != null && isStoredUnder(last, key)) {
+            entriesById.remove(last);
         }
-        String key = Bytes.of(record.key()).utf8();
-        String rowId = DeadLetterIds.rowId(key);
-        Headers headers = KafkaHeaders.fromKafka(record.headers());
-        String id = DeadLetterIds.of(channel, rowId, headers);
-        String previous = lastIdByKey.remove(key);
-        if (record.value() != null) {
-            Optional<T> kept = mapper.apply(LatestRecord.of(record));
-            // If the router rewrote the dead letter while it was being copied, the copy is outdated.
-            boolean isLateCopy = id.equals(lastIdByKey.get(rowId));
-            if (!isLateCopy) {
-                entriesById.remove(id);
-                kept.ifPresent(value -> entriesById.put(id, new Entry<>(key, value)));
-            }
-            kept.ifPresent(value -> lastIdByKey.put(key, id));
-        } else if (headers.text(HeaderName.CE_SOURCE).isPresent()) {
-            entriesById.remove(id);
-        } else if (previous != null && isStoredUnder(previous, key)) {
-            entriesById.remove(previous);
-        }
+    }
+
+    @Override
+    protected void forgetLast(String key) {
+        lastIdByKey.remove(key);
+    }
+
+    @Override
+    protected boolean isLast(String rowId, String id) {
+        return id.equals(lastIdByKey.get(rowId));
     }
 
     public int size() {

@@ -1,8 +1,13 @@
 package io.tailrace.system.repository;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
@@ -77,6 +82,27 @@ class ReadingRulesTest {
                                 || isMember(access, "broker.store.LaneKey", "placeOf")))
                 .because("LaneView keeps the waiting rows that its filter selects")
                 .check(ProductClasses.ALL);
+    }
+
+    @Test
+    void readersOfDeadLettersShareOneRuleOfIdentity() {
+        DescribedPredicate<JavaClass> readsDeadLetters = describe(
+                "name a dead letter topic and read ranges of records",
+                type -> type.getAccessesFromSelf().stream()
+                                .anyMatch(access -> isMember(access, "contract.name.Topics", "deadLetters"))
+                        && dependsOn(type, ".*\\.(KafkaConsumer|TopicScanner|TopicFollower|CompactedTopicReader)"));
+        classes()
+                .that(readsDeadLetters.and(not(resideInAnyPackage(CHECKERS))))
+                .should(be(describe(
+                        "users of DeadLetterReader, DeadLetterLog or DeadLetterCounter",
+                        (JavaClass type) -> dependsOn(type, ".*\\.DeadLetter(Reader|Log|Counter)"))))
+                .because("these follow DeadLetterFold, and a record key alone does not identify a dead letter")
+                .check(ProductClasses.ALL);
+    }
+
+    private static boolean dependsOn(JavaClass type, String namePattern) {
+        return type.getDirectDependenciesFromSelf().stream()
+                .anyMatch(each -> each.getTargetClass().getName().matches(namePattern));
     }
 
     private static boolean isMember(JavaAccess<?> access, String owner, String name) {
