@@ -5,7 +5,7 @@ package io.tailrace.contract.record;
  * text, so that one from a newer release reaches the dead letter unchanged.
  */
 public enum FailureStage {
-    /** The engine found the row malformed, so its record may be incomplete. */
+    /** The engine found the row malformed or too large, so its record may be incomplete. */
     CAPTURE("capture"),
     /** The router could not read the record's headers. */
     DECODE("decode"),
