@@ -50,6 +50,9 @@ public final class DeadLetterMonitor implements AutoCloseable {
     /** The next offset to count in each partition of the followed topics. */
     private final Map<TopicPartition, Long> positions = new HashMap<>();
 
+    /** Whether the last scan was complete, and the same topics are still followed. */
+    private boolean isCaughtUp;
+
     private final BackgroundLoop task;
 
     /** Starts following the dead letter topics of all channels, including subscriptions that appear later. */
@@ -97,9 +100,11 @@ public final class DeadLetterMonitor implements AutoCloseable {
                 follow(current);
             }
             Map<TopicPartition, Long> ends = scanner.endOffsets(positions.keySet());
-            if (forgetTruncated(ends)) {
+            // An idle round must not scan, because the client logs each seek at level INFO.
+            if (forgetTruncated(ends) || (isCaughtUp && ends.equals(positions))) {
                 return;
             }
+            isCaughtUp = false;
             ScanResult result = scanner.scan(
                     Map.copyOf(positions),
                     ends,
@@ -108,7 +113,8 @@ public final class DeadLetterMonitor implements AutoCloseable {
                     this::count);
             positions.putAll(ends);
             positions.putAll(result.stoppedAt());
-            if (result.isComplete()) {
+            isCaughtUp = result.isComplete();
+            if (isCaughtUp) {
                 followed.values().forEach(topic -> topic.gauges().markCaughtUp());
             }
         } catch (TimeoutException ignored) {
@@ -127,6 +133,7 @@ public final class DeadLetterMonitor implements AutoCloseable {
             List<TopicPartition> added = followed.containsKey(name) ? List.of() : scanner.partitionsIfAny(name);
             if (!added.isEmpty()) {
                 positions.putAll(scanner.beginningOffsets(added));
+                isCaughtUp = false;
                 followed.put(name, topic);
                 counters.put(name, new DeadLetterCounter(topic.gauges()));
             }
@@ -145,6 +152,7 @@ public final class DeadLetterMonitor implements AutoCloseable {
 
     private void forget(String topic) {
         Objects.requireNonNull(followed.remove(topic)).gauges().clear();
+        isCaughtUp = false;
         counters.remove(topic);
         positions.keySet().removeIf(partition -> partition.topic().equals(topic));
     }
