@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;
@@ -37,7 +36,8 @@ public final class TransactionalTopic implements AutoCloseable {
         Map<String, Object> settings = ClientSettings.producer(kafka);
         settings.put("transactional.id", stack.namespace());
         settings.put("transaction.timeout.ms", 600_000);
-        this.producer = KafkaClients.producer(settings);
+        // Not the parts' producer, which refuses to go on after an abort.
+        this.producer = new KafkaProducer<>(settings);
         producer.initTransactions();
     }
 
