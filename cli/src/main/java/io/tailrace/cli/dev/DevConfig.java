@@ -27,8 +27,8 @@ public final class DevConfig {
 
     static final String FILE_NAME = "tailrace.yml";
 
-    private static final int POSTGRES_PORT = 15_432;
-    private static final int KAFKA_PORT = 19_092;
+    static final int POSTGRES_PORT = 15_432;
+    static final int KAFKA_PORT = 19_092;
     private static final int HTTP_PORT = 9464;
 
     private DevConfig() {}
@@ -72,7 +72,7 @@ public final class DevConfig {
                 .contains(database);
     }
 
-    private static String initialYaml(int postgres, int kafka, int http, String state) {
+    static String initialYaml(int postgres, int kafka, int http, String state) {
         return """
                 # Written by `tailrace dev` at its first start, with ports that were free; change it as you like.
                 # List all keys with: tailrace config reference

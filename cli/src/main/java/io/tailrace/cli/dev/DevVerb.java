@@ -169,6 +169,7 @@ public final class DevVerb extends Verb {
                   %s
                   %s
 
+                The tutorial in docs/start.md needs neither psql nor kcat.
                 Ctrl-C stops it.
                 """,
                 data,

@@ -1,0 +1,53 @@
+package io.tailrace.cli.dev;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * An output as the tutorial shows it. Ids, times and the widths of columns may differ from the real output, {@code …}
+ * stands for any text, and log lines may be left out. Everything else must be equal.
+ */
+record ShownOutput(String text) {
+
+    private static final String INTERRUPT = "^C\n";
+
+    /** Matches a log line with its stack trace, or a notice of the JVM. */
+    private static final Pattern LOG_ENTRY =
+            Pattern.compile("(?m)^(?:\\d\\d:\\d\\d:\\d\\d\\.\\d{3}|Picked up|WARNING:) .*\n(?:[ \t].*\n)*");
+
+    /** Matches an id, an instant, the time of a log line, and a retry delay, which has jitter. */
+    private static final Pattern VARYING = Pattern.compile(
+            "\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}|(?:[\\d-]{10}T)?\\d\\d:\\d\\d:\\d\\d[.\\d]*Z?|(?<=waitMs=)\\d+");
+
+    /** Whether the command runs on after this output, until the reader presses Ctrl-C. */
+    boolean endsWithInterrupt() {
+        return text.endsWith(INTERRUPT);
+    }
+
+    void assertMatches(String printed) {
+        String shown = normalize(text.replace(INTERRUPT, ""));
+        List<String> shownLines = shown.lines().toList();
+        String withoutOtherLogs = LOG_ENTRY
+                .matcher(printed)
+                .replaceAll(entry ->
+                        shownLines.contains(normalize(entry.group())) ? Matcher.quoteReplacement(entry.group()) : "");
+        String pattern = Arrays.stream(shown.split("…", -1)).map(Pattern::quote).collect(Collectors.joining("(?s:.*)"));
+
+        assertThat(normalize(withoutOtherLogs))
+                .withFailMessage("The page shows:%n%s%nbut the command printed:%n%s", text, printed)
+                .matches(pattern);
+    }
+
+    private static String normalize(String output) {
+        return VARYING.matcher(output)
+                .replaceAll("#")
+                .replaceAll(" +", " ")
+                .replaceAll("\n+", "\n")
+                .strip();
+    }
+}

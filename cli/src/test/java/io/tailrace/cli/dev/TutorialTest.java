@@ -1,0 +1,140 @@
+package io.tailrace.cli.dev;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.cli.dev.Terminal.Job;
+import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.embedded.LocalPorts;
+import io.tailrace.testkit.Repository;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Does what {@code docs/start.md} tells its reader to do, and compares each output with the one on the page. */
+class TutorialTest {
+
+    /** The kinds of step: a file to save, variables to set, a command with its output, and a page of the console. */
+    private static final Pattern STEP = Pattern.compile(String.join(
+            "|",
+            "`(?<file>\\w+\\.java)`[^`]*```java\n(?<source>[^`]*)```",
+            "```sh\n(?<exports>(?:export .*\n)+)```",
+            "```sh\n(?<command>[^`]*)```\n\n```text\n(?<output>(?s:.*?\n))```",
+            "<(?<address>http://[^>]+)>(?<paragraph>(?s:.*?))\n\n"));
+
+    /** These verbs change nothing, so they are repeated until the parts have caught up, as a reader would. */
+    private static final Pattern LOOKING_VERB = Pattern.compile("tailrace (commands list|dlq list|verify)\\b");
+
+    private static final Pattern BOLD = Pattern.compile("\\*\\*([^*]+)\\*\\*");
+
+    private static final Pattern PORT = Pattern.compile("(?<=127\\.0\\.0\\.1:)\\d+");
+
+    private static final int CONSOLE_PORT = 9480;
+
+    @TempDir
+    Path home;
+
+    @Test
+    @Tag("ci")
+    void everyStepPrintsWhatThePageShows() throws Exception {
+        Path folder = Files.createDirectory(home.resolve("shop"));
+        String page = withFreePorts(Files.readString(Repository.path("docs/start.md")), folder);
+        assertThat(STEP.matcher(page).replaceAll(""))
+                .as("the page without the steps that this test follows")
+                .doesNotContain("```");
+
+        try (Terminal terminal = new Terminal(home, folder)) {
+            for (Matcher step = STEP.matcher(page); step.find(); ) {
+                if (step.group("file") != null) {
+                    Files.writeString(folder.resolve(step.group("file")), step.group("source"));
+                } else if (step.group("exports") != null) {
+                    terminal.export(step.group("exports"));
+                } else if (step.group("command") != null) {
+                    type(terminal, step.group("command"), new ShownOutput(step.group("output")));
+                } else {
+                    visit(step.group("address"), step.group("paragraph"));
+                }
+            }
+        }
+    }
+
+    /** Writes the configuration of a {@code dev} whose usual ports were taken, and puts its ports into the page. */
+    private static String withFreePorts(String page, Path folder) throws IOException {
+        int postgres = LocalPorts.findFree();
+        int kafka = LocalPorts.findFree();
+        int console = LocalPorts.findFree();
+        Path data = Files.createDirectories(folder.resolve(ConfigOption.DEV_DIRECTORY));
+        Files.writeString(
+                data.resolve(DevConfig.FILE_NAME),
+                DevConfig.initialYaml(postgres, kafka, 0, DevConfig.stateDirectory(data))
+                        + "console: {port: %d}\n".formatted(console));
+        Map<Integer, Integer> ports =
+                Map.of(DevConfig.POSTGRES_PORT, postgres, DevConfig.KAFKA_PORT, kafka, CONSOLE_PORT, console);
+        return PORT.matcher(page).replaceAll(usual -> {
+            Integer port = Integer.valueOf(usual.group());
+            assertThat(ports).as("the usual ports of dev").containsKey(port);
+            return String.valueOf(ports.get(port));
+        });
+    }
+
+    private static void type(Terminal terminal, String command, ShownOutput shown) throws Exception {
+        if (command.startsWith("tailrace dev")) {
+            awaitOutput(terminal.start(command), shown);
+        } else if (shown.endsWithInterrupt()) {
+            Job job = terminal.start(command);
+            awaitOutput(job, shown);
+            job.stop();
+        } else if (LOOKING_VERB.matcher(command).lookingAt()) {
+            patiently().untilAsserted(() -> runToEnd(terminal.start(command), shown));
+        } else {
+            runToEnd(terminal.start(command), shown);
+        }
+    }
+
+    private static void runToEnd(Job job, ShownOutput shown) throws IOException, InterruptedException {
+        assertThat(job.awaitExit()).as("the exit code after:%n%s", job.output()).isZero();
+        shown.assertMatches(job.output());
+    }
+
+    private static void awaitOutput(Job job, ShownOutput shown) {
+        patiently()
+                .failFast(() -> assertThat(job.process().isAlive())
+                        .withFailMessage("The command has ended by itself, after:%n%s", job.output())
+                        .isTrue())
+                .untilAsserted(() -> shown.assertMatches(job.output()));
+    }
+
+    /** Expects the console's page to have each phrase that the paragraph prints in bold. */
+    private static void visit(String address, String paragraph) {
+        List<String> phrases = BOLD.matcher(paragraph)
+                .results()
+                .map(bold -> bold.group(1).replace('\n', ' '))
+                .toList();
+        HttpClient browser = HttpClient.newHttpClient();
+        HttpRequest request = HttpRequest.newBuilder(URI.create(address)).build();
+        patiently()
+                .untilAsserted(() -> assertThat(browser.send(request, HttpResponse.BodyHandlers.ofString())
+                                .body())
+                        .contains(phrases));
+    }
+
+    private static ConditionFactory patiently() {
+        return await().atMost(Terminal.TIMEOUT)
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(250));
+    }
+}
