@@ -1,7 +1,6 @@
 # Alert rules for Prometheus. docs/run/monitoring.md explains the setup, and alerts.test.yml tests them.
 # A critical alert means that rows have stopped or can be lost. A warning can wait for working hours.
 # Scrape at least every 30 s. The label namespace of a target, if it has one, keeps installations apart.
-# While processes of release 0.1.0 run, use the names in docs/reference/metrics.md#aliases.
 groups:
   - name: tailrace-engine
     rules:

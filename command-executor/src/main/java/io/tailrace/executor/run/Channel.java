@@ -60,13 +60,15 @@ public record Channel(
     FailurePolicy policy(Claim claim, int conflicts, Duration timeout) {
         ClaimedRow row = claim.requireRow();
         SecretPaths paths = handlers.isCommands() ? secrets.ofCommand(row.name()) : secrets.ofEvent(row.name());
-        SecretMask mask = paths.isEmpty()
-                ? SecretMask.NONE
-                : paths.mask(
-                        row.payload(),
-                        row.contentType(),
-                        HeadersColumn.parse(row.headersJson()).toHeaders());
+        SecretMask mask = mask(row, paths);
         return new FailurePolicy(
                 row, config.policyOf(row.name()), timeout, mask, conflicts, clock.instant(), jitter.getAsDouble());
+    }
+
+    /** A handler sees all headers of an event's record, also if an interceptor has pushed them past the size limit. */
+    static SecretMask mask(ClaimedRow row, SecretPaths paths) {
+        return paths.isEmpty()
+                ? SecretMask.NONE
+                : paths.mask(row.payload(), row.contentType(), HeadersColumn.everyString(row.headersJson()));
     }
 }

@@ -97,6 +97,16 @@ class FailurePolicyTest {
     }
 
     @Test
+    void masksASecretHeaderAmongHeadersAboveTheLimit() {
+        String headers = "{\"added\": \"" + "x".repeat(HeaderRules.MAX_BYTES) + "\", \"token\": \"s3cret\"}";
+        ClaimedRow.Progress progress = row(0, OptionalInt.empty()).progress();
+        ClaimedRow event = new ClaimedRow("sales.paid", null, null, "", headers, Origin.NONE, progress, 0);
+
+        assertThat(Channel.mask(event, SecretPaths.of(List.of("headers.token"))).apply("refused s3cret"))
+                .isEqualTo("refused " + SecretMask.REDACTED);
+    }
+
+    @Test
     void permanentFailureIsNotRetried() {
         assertThat(decide(Result.rejected("no"), null, policy(0, 0)))
                 .isInstanceOfSatisfying(

@@ -12,6 +12,7 @@ import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.trace.RowProgress.State;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -170,7 +171,9 @@ final class TableRows {
         Sql.RowMapper<StoredEvent> content = found -> {
             StoredEvent stored = StoredEvent.of(found).orElse(new StoredEvent(Headers.empty(), null));
             Headers.Builder headers = headerColumns(found);
-            stored.headers().entries().forEach(entry -> headers.add(entry.key(), entry.value()));
+            HeadersColumn.everyString(found.getString("headers"))
+                    .entries()
+                    .forEach(entry -> headers.add(entry.key(), entry.value()));
             row.channel(row.kind).step("Written to the table", time(found, "written"));
             return new StoredEvent(headers.build(), stored.payloadBytes() > max ? null : stored.payload());
         };

@@ -18,6 +18,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.HeaderRules;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
@@ -118,6 +119,18 @@ class RowTracerTest {
         var head = waiting(1, RowStatus.FRESH);
         kafka.write(List.of(new ProducerRecord<>(head.topic(), head.key(), null)));
         assertThat(lines(tracer.eventKeys(Optional.of("k")))).containsExactly("events k DUE 0");
+    }
+
+    @Test
+    void showsTheHeadersOfARowThatHasTooMany() throws Exception {
+        String large = "x".repeat(HeaderRules.MAX_BYTES);
+        stack.execute("INSERT INTO tailrace.outbox (id, event_name, headers) VALUES ('" + id(1)
+                + "', 'sales.paid', '{\"large\": \"" + large + "\", \"token\": \"s3cret\", \"ce_type\": \"forged\"}')");
+
+        assertThat(tracer(config).trace(id(1), true).rows().get(0).headers())
+                .containsEntry("large", large)
+                .containsEntry("token", "[redacted]")
+                .containsEntry("ce_type", "sales.paid");
     }
 
     @Test

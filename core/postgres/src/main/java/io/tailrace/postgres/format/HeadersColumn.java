@@ -3,6 +3,7 @@ package io.tailrace.postgres.format;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.HeaderRules;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -57,6 +58,27 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
         }
     }
 
+    /**
+     * Returns every string member whose name is the application's to choose, however large. Use it to show a row or to
+     * find its secrets, and never to send it. Of a text that cannot be read, it returns the members before the error.
+     */
+    public static Headers everyString(@Nullable String json) {
+        Headers.Builder headers = Headers.builder();
+        try (JsonParser parser = JSON.createParser(json == null ? "" : json)) {
+            boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
+            while (isObject && parser.nextToken() == JsonToken.FIELD_NAME) {
+                String name = parser.currentName();
+                String text = readString(parser);
+                if (text != null && !name.isEmpty() && !HeaderName.isReserved(name)) {
+                    headers.add(name, Bytes.utf8(text));
+                }
+            }
+            return headers.build();
+        } catch (IOException e) {
+            return headers.build();
+        }
+    }
+
     /** Returns the valid members as the headers of a record. */
     public Headers toHeaders() {
         Headers.Builder headers = Headers.builder();
@@ -72,10 +94,15 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
         HeaderRules rules = new HeaderRules();
         while (!rules.isTooLarge() && parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
-            String text = parser.nextToken() == JsonToken.VALUE_STRING ? parser.getText() : null;
-            parser.skipChildren();
-            rules.add(name, text).ifPresent(problems::add);
+            rules.add(name, readString(parser)).ifPresent(problems::add);
         }
         return rules.valid();
+    }
+
+    /** Reads the next value, and returns null if it is no string. */
+    private static @Nullable String readString(JsonParser parser) throws IOException {
+        String text = parser.nextToken() == JsonToken.VALUE_STRING ? parser.getText() : null;
+        parser.skipChildren();
+        return text;
     }
 }
