@@ -865,7 +865,8 @@
                   <source><![CDATA[
                     goals = session.getGoals();
                     options = session.getUserProperties();
-                    endsWithTest = goals.lastIndexOf("test") == goals.size() - 1;
+                    endsWithTest = goals.lastIndexOf("test") == goals.size() - 1
+                        && Collections.disjoint(goals, Arrays.asList("package,verify,install,deploy".split(",")));
                     selectsTests = options.containsKey("test") || options.containsKey("groups");
                     if (endsWithTest && !selectsTests && "${test.servers}".equals("false")) {
                         project.getProperties().setProperty("excludedGroups", "${test.excluded},servers");

@@ -52,6 +52,8 @@
         <include>deploy/dashboard.json</include>
         <include>deploy/prometheus.yml</include>
         <include>deploy/runbooks/*.md</include>
+        <include>deploy/tailrace.yml</include>
+        <include>verification/benchmarks/README.md</include>
         <include>examples/README.md</include>
         <include>examples/*/pom.xml</include>
         <include>examples/*/src/**</include>

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
@@ -57,7 +58,11 @@ final class Terminal implements AutoCloseable {
     private final Path home;
     private final Path directory;
     private final StringBuilder exports = new StringBuilder();
-    private final List<Job> jobs = new ArrayList<>();
+    private final List<Job> jobs = new CopyOnWriteArrayList<>();
+
+    /** SIGKILL would leave the PostgreSQL of {@code dev} behind. */
+    private final Thread stopAtExit =
+            new Thread(() -> jobs.forEach(job -> job.process().destroy()));
 
     Terminal(Path home, Path directory) throws IOException, URISyntaxException {
         this.home = home;
@@ -66,6 +71,7 @@ final class Terminal implements AutoCloseable {
         copy("deploy/packages/src/bin/tailrace", unpacked.resolve("bin"));
         copy("cli/src/main/sh/launch.sh", unpacked.resolve("libexec"));
         writeLibraries(Files.createDirectories(unpacked.resolve("lib")).resolve("tailrace.jar"));
+        Runtime.getRuntime().addShutdownHook(stopAtExit);
     }
 
     /** Applies lines that set variables to all later commands. */
@@ -95,14 +101,17 @@ final class Terminal implements AutoCloseable {
 
     /** Stops the newest command first, because the oldest runs the servers. */
     @Override
-    public void close() throws IOException, InterruptedException {
-        try {
-            for (int i = jobs.size() - 1; i >= 0; i--) {
-                jobs.get(i).stop();
+    public void close() throws InterruptedException {
+        List<Process> stuck = new ArrayList<>();
+        for (int i = jobs.size() - 1; i >= 0; i--) {
+            Process process = jobs.get(i).process();
+            process.destroy();
+            if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                stuck.add(process.destroyForcibly());
             }
-        } finally {
-            jobs.forEach(job -> job.process().destroyForcibly());
         }
+        Runtime.getRuntime().removeShutdownHook(stopAtExit);
+        assertThat(stuck).as("commands that did not stop").isEmpty();
     }
 
     private static void copy(String file, Path directory) throws IOException {

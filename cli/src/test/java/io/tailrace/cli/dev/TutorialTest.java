@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Does what {@code docs/start.md} tells its reader to do, and compares each output with the one on the page. */
+@Tag("servers")
 class TutorialTest {
 
     /** The kinds of step: a file to save, variables to set, a command with its output, and a page of the console. */
@@ -61,6 +62,7 @@ class TutorialTest {
                 if (step.group("file") != null) {
                     Files.writeString(folder.resolve(step.group("file")), step.group("source"));
                 } else if (step.group("exports") != null) {
+                    assertCoversACheckout(step.group("exports"));
                     terminal.export(step.group("exports"));
                 } else if (step.group("command") != null) {
                     type(terminal, step.group("command"), new ShownOutput(step.group("output")));
@@ -90,13 +92,22 @@ class TutorialTest {
         });
     }
 
+    /** The terminal has a package, so the paths for a checkout are only compared with its launcher. */
+    private static void assertCoversACheckout(String exports) throws IOException {
+        Matcher libraries = Pattern.compile("\nlib=\\$home(.+)").matcher(Files.readString(Repository.path("tailrace")));
+        assertThat(libraries.find()).isTrue();
+        assertThat(exports).contains("PATH=\"$TAILRACE:", "$TAILRACE" + libraries.group(1) + "/*");
+    }
+
     private static void type(Terminal terminal, String command, ShownOutput shown) throws Exception {
+        assertThat(command).as("a single command").matches(".*\n|.*<<'SQL'\n(?s:.*)\nSQL\n");
         if (command.startsWith("tailrace dev")) {
             awaitOutput(terminal.start(command), shown);
         } else if (shown.endsWithInterrupt()) {
             Job job = terminal.start(command);
             awaitOutput(job, shown);
             job.stop();
+            shown.assertMatches(job.output());
         } else if (LOOKING_VERB.matcher(command).lookingAt()) {
             patiently().untilAsserted(() -> runToEnd(terminal.start(command), shown));
         } else {
