@@ -4,7 +4,6 @@ import io.tailrace.contract.Health;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.KillPointDeck;
 import io.tailrace.proof.KillSettings;
-import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.proof.ProofProcess;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.ChildSettings;
@@ -45,7 +44,7 @@ final class RouterFaults {
 
     private static final int KEYS = 12;
     private static final int MAX_PAUSE_MS = 500;
-    private static final int MAX_CHECKS = 200;
+    private static final int MAX_LOOK_GAP_MS = 40;
 
     /** Long enough for two rebalances: one after a router's session expires, and one after it rejoins. */
     private static final Duration LONG_RETRY_DELAY = ChildSettings.SESSION_TIMEOUT.multipliedBy(4);
@@ -140,16 +139,21 @@ final class RouterFaults {
             Wait.millis(random.nextInt(MAX_PAUSE_MS));
             return false;
         }
-        for (int check = 0; check < MAX_CHECKS; check++) {
-            routers.get(victim).pause();
-            if (admin.isTransactionOpen()) {
-                return true;
-            }
-            routers.get(victim).resume();
-            Wait.millis(random.nextInt(50));
+        // A router that restores its stores writes nothing, and the restore takes longer with every kill.
+        testbed.requireInTime(
+                Wait.until(testbed.timeout, 10, () -> !routers.isRestoring(victim) && pauseIfOpen(victim)),
+                routers.name(victim) + " was not seen with an open transaction");
+        return true;
+    }
+
+    private boolean pauseIfOpen(int victim) {
+        Wait.millis(random.nextInt(MAX_LOOK_GAP_MS));
+        routers.get(victim).pause();
+        if (admin.isTransactionOpen()) {
+            return true;
         }
-        throw new ProofAbortedException(
-                routers.name(victim) + " was never seen with an open transaction; check that rows are being routed");
+        routers.get(victim).resume();
+        return false;
     }
 
     private Point killPastDelay(int victim) throws SQLException {

@@ -79,6 +79,13 @@ final class RouterPair {
         return Stream.of(RUNNING).anyMatch(router::hasReported);
     }
 
+    /** Whether the router's latest state is the one in which it rebalances and restores its stores. */
+    boolean isRestoring(int index) {
+        List<String> reports = get(index).reports("");
+        int starting = reports.lastIndexOf(Health.State.STARTING.name());
+        return Stream.of(RUNNING).allMatch(running -> reports.lastIndexOf(running) < starting);
+    }
+
     /** Stops a router gracefully. */
     void stop(int index) {
         get(index).send(RouterMain.CLOSE);
