@@ -147,10 +147,12 @@ public final class RouterProof {
         try (WriterPool writers = new WriterPool(testbed.sql, settings.seed())) {
             RouterWorkload.start(writers);
             for (int i = 1; i <= settings.kills() + (hasMissedAPoint() ? MAX_EXTRA_KILLS : 0); i++) {
+                writers.allow(RouterWorkload.ROWS_PER_KILL);
                 RouterFaults.Point point = faults.inject();
                 kills.add(point);
                 testbed.log("%d of %d kills, the last one at %s".formatted(i, settings.kills(), EnumCounts.key(point)));
                 if (i == (settings.kills() + 1) / 2) {
+                    writers.allow(RouterWorkload.ROWS_PER_KILL);
                     testbed.broker.process().pause();
                     Wait.millis(BROKER_PAUSE_MS);
                     testbed.broker.process().resume();

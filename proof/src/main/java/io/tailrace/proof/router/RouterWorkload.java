@@ -12,8 +12,20 @@ import java.util.Random;
  * Inserts random events and commands during the router's crash test, at a rate that one router can handle. Each writer
  * has its own ordering keys. Most rows are delivered immediately. Some fail at first, become dead letters or wait for a
  * deleted topic.
+ *
+ * <p>Each kill brings an allowance of rows. Beyond it the writers slow down, so that rows still flow during a takeover.
+ * At a fixed rate, a slow machine would write more rows for each kill, need longer for each restore, and finally run
+ * out of heap for the check.
  */
-record RouterWorkload(int number, Random random, RowInserter inserts) implements WriterPool.Writer {
+record RouterWorkload(int number, Random random, RowInserter inserts, WriterPool pool) implements WriterPool.Writer {
+
+    /** About eight seconds of writing. */
+    static final int ROWS_PER_KILL = 2_500;
+
+    /** So that a short run meets each rare kind of row. */
+    private static final int INITIAL_ROWS = 25_000;
+
+    private static final int SLOWDOWN = 10;
 
     private static final int WRITERS = 4;
     private static final int KEYS_PER_WRITER = 15;
@@ -21,13 +33,16 @@ record RouterWorkload(int number, Random random, RowInserter inserts) implements
     private static final int MAX_PAUSE_MS = 100;
     private static final int MAX_DELAY_MS = 4_000;
 
-    static void start(WriterPool writers) {
-        writers.start(WRITERS, (number, random) -> new RouterWorkload(number, random, new RowInserter(number)));
+    static void start(WriterPool writers) throws SQLException {
+        writers.allow(INITIAL_ROWS);
+        writers.start(
+                WRITERS, (number, random) -> new RouterWorkload(number, random, new RowInserter(number), writers));
     }
 
     @Override
     public void step(Connection connection) throws SQLException {
-        for (int rows = 1 + random.nextInt(MAX_ROWS); rows > 0; rows--) {
+        int rows = 1 + random.nextInt(MAX_ROWS);
+        for (int row = 0; row < rows; row++) {
             insertRow(connection, number + "/" + random.nextInt(KEYS_PER_WRITER));
         }
         if (random.nextInt(12) == 0) {
@@ -35,7 +50,13 @@ record RouterWorkload(int number, Random random, RowInserter inserts) implements
         } else {
             connection.commit();
         }
-        Wait.millis(random.nextInt(MAX_PAUSE_MS));
+        long pauseMillis = random.nextInt(MAX_PAUSE_MS);
+        if (pool.allowance() > 0) {
+            pool.consumeAllowance(rows);
+            Wait.millis(pauseMillis);
+        } else {
+            Wait.millis(pauseMillis * SLOWDOWN);
+        }
     }
 
     /** This proof has no database outage. */
