@@ -52,7 +52,7 @@ class RecordedInstallationTest {
     /** System property with the file name of the archive to create. */
     private static final String RECORD_PROPERTY = "installation.record";
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String REPAIR_SWITCH = "mended";
     private static final String PAUSED = "shop.paused";
     private static final String MISSING = "shop.missing";

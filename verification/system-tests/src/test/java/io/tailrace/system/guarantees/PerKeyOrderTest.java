@@ -32,6 +32,9 @@ class PerKeyOrderTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+    /** A retry delay that keeps a key blocked, however slow the machine is. */
+    private static final String LONGER_THAN_THE_TEST = "1h";
+
     private static TestApplication app;
     private static TestPipeline pipeline;
     private static TopicCollector routed;
@@ -55,16 +58,12 @@ class PerKeyOrderTest {
     @Test
     void eventsWaitInOrderBehindUnroutableEvent() throws SQLException {
         String key = "followers";
-        // One transaction, so that the router reads the neighbour after the followers and long before the head's
-        // retries end.
-        String neighbour = CollidingKeys.inPartitionOf(key, 3);
         List<UUID> rows = new ArrayList<>();
         UUID head = app.inTransaction(connection -> {
             UUID unroutable = TestApplication.insertEvent(connection, "void.thing", key, 0);
             for (int n = 1; n <= 6; n++) {
                 rows.add(TestApplication.insertEvent(connection, "sales.placed", key, n));
             }
-            rows.add(TestApplication.insertEvent(connection, "sales.placed", neighbour, 0));
             return unroutable;
         });
 
@@ -72,11 +71,27 @@ class PerKeyOrderTest {
         deadEvents.awaitRecord("the head's dead letter", letter -> letter.id().equals(head.toString()));
 
         assertThat(routed.of(key)).extracting(PerKeyOrderTest::payloadNumber).containsExactly(1, 2, 3, 4, 5, 6);
-        long neighbourOffset = routed.of(neighbour).get(0).offset();
-        assertThat(routed.of(key))
-                .as("a later event of another key overtakes the blocked followers")
-                .allMatch(follower -> follower.offset() > neighbourOffset);
         assertSeqIncreases(routed.records());
+    }
+
+    @Test
+    void eventOfAnotherKeyOvertakesBlockedFollowers() throws SQLException {
+        String key = "overtaken";
+        restartRouter(LONGER_THAN_THE_TEST, "sales.*");
+        UUID neighbour = app.inTransaction(connection -> {
+            TestApplication.insertEvent(connection, "void.thing", key, 0);
+            for (int n = 1; n <= 6; n++) {
+                TestApplication.insertEvent(connection, "sales.placed", key, n);
+            }
+            return TestApplication.insertEvent(connection, "sales.placed", CollidingKeys.inPartitionOf(key, 3), 0);
+        });
+
+        routed.awaitRows(List.of(neighbour));
+
+        assertThat(routed.of(key))
+                .as("the followers, which precede it in the partition")
+                .isEmpty();
+        restartRouter("300ms", "sales.*");
     }
 
     @Test
@@ -154,7 +169,7 @@ class PerKeyOrderTest {
         routed.awaitRows(List.of(second));
 
         // Adds the dead letter's route. The long retry delay lets another unroutable event keep the key blocked.
-        restartRouter("60s", "lost.*");
+        restartRouter(LONGER_THAN_THE_TEST, "lost.*");
         List<UUID> rows = app.inTransaction(connection -> List.of(
                 TestApplication.insertEvent(connection, "void.thing", key, 3),
                 TestApplication.insertEvent(connection, "sales.placed", key, 4)));
