@@ -131,6 +131,7 @@ public final class OffsetTracker {
      * @return true to queue the row now; false if it is deferred, already queued or settled
      */
     public synchronized boolean offer(long offset, Object key, long size) {
+        distrustInheritedBelow(offset);
         boolean firstRead = advance(offset);
         boolean inherited = inheritedOffsets.remove(offset);
         DeferredRows deferred = deferredByKey.get(key);
@@ -158,7 +159,7 @@ public final class OffsetTracker {
 
     /** Registers a record that needs no processing. Returns false if it was read before. */
     public synchronized boolean skip(long offset) {
-        inheritedOffsets.remove(offset);
+        distrustInheritedBelow(offset + 1);
         return advance(offset);
     }
 
@@ -167,8 +168,20 @@ public final class OffsetTracker {
      * offered.
      */
     public synchronized void advanceTo(long position) {
+        distrustInheritedBelow(position);
         next = Math.max(next, position);
         end = Math.max(end, next);
+    }
+
+    /**
+     * A listed record that compaction has removed, or that this executor does not accept, cannot name its key. Any later
+     * row may belong to that key, so all of them count as unread.
+     */
+    private void distrustInheritedBelow(long position) {
+        if (!inheritedOffsets.isEmpty() && inheritedOffsets.first() < position) {
+            end = inheritedOffsets.first();
+            inheritedOffsets.clear();
+        }
     }
 
     private boolean advance(long offset) {
@@ -208,7 +221,6 @@ public final class OffsetTracker {
                 next = end;
                 return OptionalLong.of(end);
             }
-            inheritedOffsets.clear();
             deferredByKey.values().removeIf(key -> !key.overflowed);
         }
         // Only keys with room: a full key may be far behind, and rereading from there would delay all keys needlessly.

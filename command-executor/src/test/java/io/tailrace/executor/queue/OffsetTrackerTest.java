@@ -14,6 +14,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.apache.kafka.common.TopicPartition;
@@ -129,6 +130,24 @@ class OffsetTrackerTest {
                 .as("queued rows of the slow key")
                 .isEqualTo(OffsetTracker.MAX_ROWS_PER_KEY);
         assertThat(reads).isLessThan(2L * (slow + others + hot));
+    }
+
+    /** Only the listed record tells the next owner which key is unfinished. */
+    @Test
+    void listedRecordThatIsMissingOrSkippedLeavesAllLaterRowsUnfinished() {
+        List<Consumer<OffsetTracker>> waysPastIt =
+                List.of(compacted -> {}, rejected -> rejected.skip(12), polledPast -> polledPast.advanceTo(14));
+        assertThat(waysPastIt).allSatisfy(wayPastIt -> {
+            OffsetTracker tracker =
+                    new OffsetTracker(new OffsetMetadata(false, 10, 20, List.of(10L, 12L)), () -> Long.MAX_VALUE);
+            assertThat(tracker.offer(10, "a", 1)).isTrue();
+            assertThat(tracker.offer(11, "finished", 1)).isFalse();
+            wayPastIt.accept(tracker);
+            assertThat(tracker.nextSeek()).isEmpty();
+            assertThat(tracker.offer(15, "b", 1)).isTrue();
+            assertThat(tracker.offer(16, "a", 1)).isTrue();
+            assertThat(tracker.commitMetadata()).isEqualTo(new OffsetMetadata(true, 10, 17, List.of(10L, 15L)));
+        });
     }
 
     /** Checks random sequences of reads, commits and owner changes. */
