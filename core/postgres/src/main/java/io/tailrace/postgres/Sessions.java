@@ -28,6 +28,12 @@ import org.postgresql.ds.PGSimpleDataSource;
  */
 public final class Sessions {
 
+    /**
+     * A busy pooler can pass one round by chance. The engine's settings would then stay in a server session that other
+     * clients use.
+     */
+    private static final int POOLER_TEST_ROUNDS = 10;
+
     private final SourceConfig source;
     private final SessionPurpose purpose;
     private final Map<String, String> overrides;
@@ -132,13 +138,15 @@ public final class Sessions {
 
     /**
      * Rejects transaction pooling, because the engine's lease is a session lock. A proxy with one backend per client is
-     * accepted. The test compares the backends of two connections, and can miss a busy pooler.
+     * accepted. The test compares the backends of two connections.
      */
     private void requireDedicatedBackend(Connection connection) throws SQLException {
         try (Connection other = login()) {
             int first = backendPid(connection);
-            if (backendPid(other) == first || backendPid(connection) != first || backendPid(connection) != first) {
-                throw ConnectFailure.pooler(source, "its clients share server sessions (transaction mode)");
+            for (int round = 0; round < POOLER_TEST_ROUNDS; round++) {
+                if (backendPid(other) == first || backendPid(connection) != first || backendPid(connection) != first) {
+                    throw ConnectFailure.pooler(source, "its clients share server sessions (transaction mode)");
+                }
             }
         }
     }
