@@ -168,7 +168,8 @@ class DatabaseLossTest {
         Procedure page = new Procedure("Failover with the slot");
         page.step("The parts wait");
         installation.awaitState(ENGINE, Health.State.WAITING);
-        installation.awaitState(EXECUTOR, Health.State.WAITING);
+        // An executor notices the outage only when a row is due.
+        assertThat(installation.health(EXECUTOR).state()).isIn(Health.State.READY, Health.State.WAITING);
         repairHandlers(installation.workload);
         sql(standby).execute(page.command());
         page.step("RESET");
