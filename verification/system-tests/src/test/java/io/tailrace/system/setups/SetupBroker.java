@@ -147,11 +147,13 @@ final class SetupBroker {
         return Map.of("bootstrap-servers", "127.0.0.1:" + port, "properties", properties);
     }
 
+    /** A list of transactions leaves out those of other users. The broker logs each as denied, but refuses nothing. */
     Stream<String> denials() throws IOException {
         return Pattern.compile("User:\\w+ is Denied .* for request = \\w+")
                 .matcher(programs.readLog("kafka"))
                 .results()
-                .map(found -> found.group());
+                .map(found -> found.group())
+                .filter(denial -> !denial.endsWith("= ListTransactions") || denial.contains(".router"));
     }
 
     /** A shell expands the lines; Kafka's own tool then runs each call in this JVM, which saves a JVM start for each. */
