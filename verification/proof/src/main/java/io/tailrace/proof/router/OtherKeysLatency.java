@@ -19,9 +19,6 @@ record OtherKeysLatency(double beforeMs, double duringMs, boolean wasBlocked) {
     /** The tolerated absolute increase, for machines with a very low baseline. */
     static final double MAX_INCREASE_MS = 1_000;
 
-    /** Ends each finding that depends on the machine's speed. */
-    static final String BUSY_MACHINE = " A busy machine can cause this; repeat the proof on an idle one.";
-
     boolean isWithinLimit() {
         return duringMs <= Math.max(MAX_SLOWDOWN_FACTOR * beforeMs, beforeMs + MAX_INCREASE_MS);
     }
@@ -37,14 +34,12 @@ record OtherKeysLatency(double beforeMs, double duringMs, boolean wasBlocked) {
         verdict.put("otherKeysP99Ms", new TreeMap<>(Map.of("before", beforeMs, "during", duringMs)));
         if (!wasBlocked) {
             verdict.addGap(
-                    "The hot key was not blocked during the whole measurement, so its effect on other keys is untested."
-                            + BUSY_MACHINE);
+                    "The hot key was not blocked during the whole measurement, so its effect on other keys is untested.");
         }
         if (!isWithinLimit()) {
             verdict.addGap(
                     "The blocked key delayed other keys: p99 %.1f ms, up from %.1f ms. Limit: %.0f times or %.0f ms more."
-                                    .formatted(duringMs, beforeMs, MAX_SLOWDOWN_FACTOR, MAX_INCREASE_MS)
-                            + BUSY_MACHINE);
+                            .formatted(duringMs, beforeMs, MAX_SLOWDOWN_FACTOR, MAX_INCREASE_MS));
         }
     }
 }

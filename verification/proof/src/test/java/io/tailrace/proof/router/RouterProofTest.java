@@ -23,11 +23,7 @@ class RouterProofTest {
     @Tag("ci")
     void noRowIsLostDuplicatedOrReordered() throws Exception {
         ProofResult verdict = run(Integer.getInteger("tailrace.kills", 5), Guarantee.EXACTLY_ONCE);
-        assertThat(verdict.isClean()).as(verdict.findings().toString()).isTrue();
-        // The trial of the blocked key compares two times of two seconds, so other work on the machine can spoil it.
-        assertThat(verdict.findings())
-                .filteredOn(finding -> !finding.endsWith(OtherKeysLatency.BUSY_MACHINE))
-                .isEmpty();
+        assertThat(verdict.isProved()).as(verdict.findings().toString()).isTrue();
     }
 
     /** A router resends the records whose input offsets were not committed before its crash. */
