@@ -138,7 +138,7 @@ public final class Sessions {
 
     /**
      * Rejects transaction pooling, because the engine's lease is a session lock. A proxy with one backend per client is
-     * accepted. The test compares the backends of two connections.
+     * accepted. The test compares the backends of two connections, and can miss a busy pooler.
      */
     private void requireDedicatedBackend(Connection connection) throws SQLException {
         try (Connection other = login()) {
