@@ -288,7 +288,7 @@ final class ConfigKeys {
             Guarantee.EXACTLY_ONCE,
             "With `exactly-once`, the router writes in Kafka transactions, and consumers with"
                     + " `read_committed` see each event once. `at-least-once` saves a few milliseconds of latency, but a"
-                    + " crash can repeat events. Give executors the same value.");
+                    + " crash can repeat events or lose a waiting row. Give executors the same value.");
     static final ConfigKey<Duration> COMMIT_INTERVAL = key(
             "router.commit-interval",
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(30)),
