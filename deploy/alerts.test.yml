@@ -577,6 +577,38 @@ tests:
               runbook: runbooks/TailraceNoExecutor.md
       - {alertname: TailraceNoExecutor, eval_time: 11m}
 
+  - name: one executor loses its consumer group, and then the other
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_executor_consuming{source="shop",subscription="commands",instance="a"}', values: 1 0x14}
+      - {series: 'tailrace_executor_consuming{source="shop",subscription="commands",instance="b"}', values: 1x4 0x5 1x4}
+    alert_rule_test:
+      - {alertname: TailraceExecutorNotConsuming, eval_time: 6m}
+      - alertname: TailraceExecutorNotConsuming
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, source: shop, subscription: commands}
+            exp_annotations:
+              summary: Executors of commands are up, but none reads from Kafka.
+              runbook: runbooks/TailraceExecutorNotConsuming.md
+      - {alertname: TailraceExecutorNotConsuming, eval_time: 12m}
+
+  - name: one router loses its consumer group, and then the other
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_router_consuming{instance="a"}', values: 1 0x14}
+      - {series: 'tailrace_router_consuming{instance="b"}', values: 1x4 0x5 1x4}
+    alert_rule_test:
+      - {alertname: TailraceRouterNotConsuming, eval_time: 6m}
+      - alertname: TailraceRouterNotConsuming
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Routers are up, but none reads from Kafka.
+              runbook: runbooks/TailraceRouterNotConsuming.md
+      - {alertname: TailraceRouterNotConsuming, eval_time: 12m}
+
   - name: the database is read-only
     interval: 1m
     input_series:

@@ -119,6 +119,14 @@ groups:
         annotations:
           summary: No router is scraped, or none can read its backlog.
           runbook: runbooks/TailraceNoRouter.md
+      - alert: TailraceRouterNotConsuming
+        # The backlog shows this only if new rows arrive, but retries and scheduled commands wait too.
+        expr: max by (namespace) (tailrace_router_consuming) < 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Routers are up, but none reads from Kafka.
+          runbook: runbooks/TailraceRouterNotConsuming.md
       - alert: TailraceRouterBacklog
         expr: max by (namespace, source) (tailrace_oldest_pending_age_seconds) > 60
         for: 1m
@@ -222,6 +230,13 @@ groups:
         annotations:
           summary: No executor is scraped, so handlers do not run.
           runbook: runbooks/TailraceNoExecutor.md
+      - alert: TailraceExecutorNotConsuming
+        expr: max by (namespace, source, subscription) (tailrace_executor_consuming) < 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Executors of {{ $labels.subscription }} are up, but none reads from Kafka.
+          runbook: runbooks/TailraceExecutorNotConsuming.md
       - alert: TailraceDatabaseUnusable
         expr: max by (namespace, source) (tailrace_executor_source_down) > 0
         for: 1m

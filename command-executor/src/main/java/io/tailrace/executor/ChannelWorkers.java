@@ -118,6 +118,7 @@ final class ChannelWorkers implements AutoCloseable {
                 new WorkerContext(channel, pool, peers, payloads, scrubber, database, pauses, replies, log, metrics);
         context = shared;
         metrics.registerBusyWorkers(queues::busyWorkers);
+        metrics.registerConsuming(this::isConsuming);
         metrics.registerStuckHandlers(watchdog::stuckCount);
         database.start();
         pauses.start();
@@ -219,6 +220,12 @@ final class ChannelWorkers implements AutoCloseable {
     <T extends AutoCloseable> T closeOnStop(T resource) {
         resources.push(resource);
         return resource;
+    }
+
+    /** Whether rows can reach the workers. Those that cannot are in no other gauge, because nobody has read them. */
+    private boolean isConsuming() {
+        ExecutorConsumer consumer = startedConsumer;
+        return (consumer == null ? sourceHealth : consumer.health()).isReady();
     }
 
     /** The first problem of the topics, the database, the consumer or the handlers. */

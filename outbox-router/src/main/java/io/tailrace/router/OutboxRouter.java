@@ -115,6 +115,7 @@ public final class OutboxRouter implements Part {
         this.hanging = new HangingTransactionMonitor(config);
         this.topics = config.topicNames();
         this.metrics = new RouterMetrics(registry, clock);
+        metrics.registerConsuming(() -> state.health().isReady());
         metrics.registerHangingTransaction(() -> hanging.problem().isPresent());
         config.channels().forEach(metrics::deadLetters);
         Map<String, String> sources = new LinkedHashMap<>();

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +96,10 @@ public final class ExecutorMetrics extends HandlerMetrics {
 
     public void registerBusyWorkers(Supplier<Number> busy) {
         gauge("running", "Busy workers", busy, null);
+    }
+
+    public void registerConsuming(BooleanSupplier isConsuming) {
+        gauge("consuming", "1 while the executor reads from Kafka", () -> isConsuming.getAsBoolean() ? 1 : 0, null);
     }
 
     public void registerStuckHandlers(Supplier<Number> runs) {

@@ -85,6 +85,7 @@ class MetricNamesTest {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "commands", 1);
         metrics.registerBusyWorkers(() -> 0);
+        metrics.registerConsuming(() -> true);
         metrics.registerStuckHandlers(() -> 2);
         metrics.intakeRestarted();
         metrics.registerHiddenTopics(() -> 0);

@@ -109,6 +109,12 @@ public final class RouterMetrics {
         }
     }
 
+    public void registerConsuming(BooleanSupplier isConsuming) {
+        Gauge.builder(PREFIX + "consuming", () -> isConsuming.getAsBoolean() ? 1 : 0)
+                .description("1 while the router's stream threads run")
+                .register(registry);
+    }
+
     public void registerHangingTransaction(BooleanSupplier isHanging) {
         Gauge.builder(PREFIX + "hanging.transaction", () -> isHanging.getAsBoolean() ? 1 : 0)
                 .description("1 while a hanging Kafka transaction blocks one of Tailrace's topics")

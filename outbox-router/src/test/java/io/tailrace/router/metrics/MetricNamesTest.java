@@ -42,6 +42,7 @@ class MetricNamesTest {
         router.subscriptionsWaiting(Set.of("billing"));
         router.recordDispatch("commands");
         router.intakeStopped(true);
+        router.registerConsuming(() -> true);
         router.registerHangingTransaction(() -> true);
         assertThat(registry.get("tailrace.router.hanging.transaction").gauge().value())
                 .isOne();
@@ -54,7 +55,7 @@ class MetricNamesTest {
     }
 
     @Test
-    void deadLettersOfSubscriptionAreCountedFromZero(@TempDir Path state) {
+    void routerThatNeverStartedReportsZeros(@TempDir Path state) {
         var routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
         var retry = new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(1), 2);
         var config = RouterTestConfigs.of("shop", "nowhere:9092", 1, routes, retry, state)
@@ -66,6 +67,7 @@ class MetricNamesTest {
                         .tag("x", "billing")
                         .counters())
                 .hasSize(Reason.values().length);
+        assertThat(registry.get("tailrace.router.consuming").gauge().value()).isZero();
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,7 +64,14 @@ final class LostRowReconciler {
             logLagChange("");
             return;
         }
-        ConsumerLagCheck.LagResult lagResult = checkLag(connection, stop);
+        ConsumerLagCheck.LagResult lagResult;
+        try {
+            lagResult = checkLag(connection, stop);
+        } catch (KafkaException unknown) {
+            // The same outage has probably made the rows overdue, so it must not hide them.
+            metrics.recordOverdue(channel, counts, true);
+            throw unknown;
+        }
         if (!stop.sleep(Duration.ZERO)) {
             return; // Shutdown ended the wait; do not report that as lag.
         }

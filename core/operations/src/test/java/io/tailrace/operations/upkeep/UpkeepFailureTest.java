@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -13,10 +14,14 @@ import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.sql.Connection;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -64,6 +69,23 @@ class UpkeepFailureTest {
         }
 
         assertThat(tables.rows()).as("the event may have a dead letter").containsExactly(1);
+    }
+
+    @Test
+    void overdueRowsAreReportedWhileKafkaDoesNotAnswer(Stack stack) throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Connection connection = stack.connect()) {
+            var timeouts = Map.of("request.timeout.ms", "200", "default.api.timeout.ms", "200");
+            TailraceConfig config =
+                    setUpOverdueEvent(stack).with(new KafkaConfig("127.0.0.1:" + silent.getLocalPort(), timeouts));
+            var metrics = new UpkeepMetrics(registry, "shop", List.of("billing"), () -> true);
+            var job = new LostRowReconciler(config, "billing", Duration.ofMinutes(15), metrics, InstantSource.system());
+
+            assertThatThrownBy(() -> job.runPass(connection, new StopSignal())).isInstanceOf(KafkaException.class);
+
+            assertThat(registry.get("tailrace.upkeep.overdue.rows").gauge().value())
+                    .isOne();
+        }
     }
 
     @Test

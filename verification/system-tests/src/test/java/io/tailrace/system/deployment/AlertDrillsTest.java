@@ -230,6 +230,7 @@ class AlertDrillsTest {
             assertThat(findings).contains("router waiting Kafka does not answer");
             assertThat(installation.broker.process().output())
                     .anyMatch(line -> line.contains("No space left on device"));
+            awaitAlert("TailraceExecutorNotConsuming");
             installation.enlargeBrokerDisk();
             shell.set("LOG_DIR", installation.brokerData.toString());
             shell.follow(alert, "A broker's disk is full");
