@@ -577,11 +577,15 @@ tests:
               runbook: runbooks/TailraceNoExecutor.md
       - {alertname: TailraceNoExecutor, eval_time: 11m}
 
-  - name: one executor loses its consumer group, and then the other
+  - name: one executor loses its consumer group, and then the other, beside a third without handlers
     interval: 1m
     input_series:
       - {series: 'tailrace_executor_consuming{source="shop",subscription="commands",instance="a"}', values: 1 0x14}
       - {series: 'tailrace_executor_consuming{source="shop",subscription="commands",instance="b"}', values: 1x4 0x5 1x4}
+      - {series: 'tailrace_executor_consuming{source="shop",subscription="commands",instance="c"}', values: 1x15}
+      - {series: 'tailrace_executor_partitions{source="shop",subscription="commands",instance="a"}', values: 6 0x14}
+      - {series: 'tailrace_executor_partitions{source="shop",subscription="commands",instance="b"}', values: 6 12x14}
+      - {series: 'tailrace_executor_partitions{source="shop",subscription="commands",instance="c"}', values: 0x15}
     alert_rule_test:
       - {alertname: TailraceExecutorNotConsuming, eval_time: 6m}
       - alertname: TailraceExecutorNotConsuming

@@ -231,7 +231,10 @@ groups:
           summary: No executor is scraped, so handlers do not run.
           runbook: runbooks/TailraceNoExecutor.md
       - alert: TailraceExecutorNotConsuming
-        expr: max by (namespace, source, subscription) (tailrace_executor_consuming) < 1
+        # Only an executor with partitions makes up for one that reads nothing. One without handlers has none.
+        expr: |
+          min by (namespace, source, subscription) (tailrace_executor_consuming) < 1
+          unless group by (namespace, source, subscription) (tailrace_executor_partitions > 0 unless tailrace_executor_consuming < 1)
         for: 2m
         labels: {severity: critical}
         annotations:
