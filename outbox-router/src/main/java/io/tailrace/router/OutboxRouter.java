@@ -42,6 +42,7 @@ import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.router.streams.RouterGroupMembership;
 import io.tailrace.router.streams.RunningTopology;
+import io.tailrace.router.streams.StoppingRouters;
 import io.tailrace.router.streams.StreamsPropertiesValidator;
 import io.tailrace.router.topology.RouterOffsetInitializer;
 import io.tailrace.router.topology.RouterTopology;
@@ -146,7 +147,7 @@ public final class OutboxRouter implements Part {
                 state.transitionTo(State.FAILED, refusalMessage(e));
                 throw new StartRefused(refusalMessage(e));
             }
-            String reason = KafkaErrors.describe(e, config.kafka());
+            String reason = describe(e);
             LOG.warn("Router cannot start yet and keeps retrying. {}", reason);
             state.transitionTo(State.STARTING, reason);
             Daemons.start("tailrace-router-start", () -> retryStart(admin, routes));
@@ -236,11 +237,18 @@ public final class OutboxRouter implements Part {
     }
 
     private String refusalMessage(KafkaException e) {
-        return "The router cannot start. " + KafkaErrors.describe(e, config.kafka());
+        return "The router cannot start. " + describe(e);
+    }
+
+    private String describe(KafkaException e) {
+        return e instanceof StoppingRouters.StillStopping
+                ? String.valueOf(e.getMessage())
+                : KafkaErrors.describe(e, config.kafka());
     }
 
     /** Closes the resources that it opened if it fails, so it can be retried. */
     private void attemptStart(Admin admin, ReloadableRoutes routes) {
+        StoppingRouters.requireNone(config);
         int before = openedCount();
         try {
             List<TopicSpec> specs = new TopicCatalog(topics, config.topics()).routerTopics(config.subscriptionNames());
@@ -268,7 +276,7 @@ public final class OutboxRouter implements Part {
                 } catch (KafkaException e) {
                     LOG.debug("Kafka still cannot be reached", e);
                     // Retry authentication errors too: a starting cluster rejects logins until it has loaded its users.
-                    state.transitionTo(State.STARTING, KafkaErrors.describe(e, config.kafka()));
+                    state.transitionTo(State.STARTING, describe(e));
                 }
             }
         } catch (StartRefused refused) {

@@ -46,6 +46,7 @@ public final class RunningTopology implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(8);
     private static final Duration JOURNAL_CHECK_INTERVAL = Duration.ofSeconds(10);
 
+    private final TailraceConfig config;
     private final KafkaStreams streams;
     private final StreamThreadFailureHandler failureHandler;
     private final RouterStateDirectory stateDirectory;
@@ -72,6 +73,7 @@ public final class RunningTopology implements AutoCloseable {
             RouterOffsetInitializer offsetInitializer,
             Runnable startupCheck,
             BiConsumer<State, String> healthListener) {
+        this.config = config;
         this.healthListener = healthListener;
         this.saveOffsets = () -> CheckpointWriter.saveAtShutdown(
                 config, List.of(new OffsetCheckpoint(config, config.namespace().routerApplicationId())));
@@ -116,7 +118,7 @@ public final class RunningTopology implements AutoCloseable {
             }
             streams.start();
         } catch (RuntimeException e) {
-            streams.close(Duration.ZERO);
+            closeStreams(CloseOptions.timeout(Duration.ZERO));
             throw e;
         }
         stateDirectory.restoreModifiedTimes();
@@ -136,7 +138,7 @@ public final class RunningTopology implements AutoCloseable {
         failureHandler.close();
         journalCheck.close();
         isStopping = true;
-        if (streams.close(CloseOptions.timeout(STOP_TIMEOUT)
+        if (closeStreams(CloseOptions.timeout(STOP_TIMEOUT)
                 .withGroupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP))) {
             stateDirectory.recordCleanStop();
             saveOffsets.run();
@@ -145,7 +147,20 @@ public final class RunningTopology implements AutoCloseable {
         }
     }
 
+    /** Returns false if threads still run after the timeout. They then end in the background. */
+    private boolean closeStreams(CloseOptions options) {
+        StoppingRouters.add(config);
+        boolean hasStopped = streams.close(options);
+        if (hasStopped) {
+            StoppingRouters.remove(config);
+        }
+        return hasStopped;
+    }
+
     private void onStateChange(KafkaStreams.State newState) {
+        if (newState.hasCompletedShutdown()) {
+            StoppingRouters.remove(config);
+        }
         switch (newState) {
             case RUNNING -> {
                 failureHandler.onRunning();
