@@ -73,12 +73,20 @@ stop_background() {
         kill -- "-${running[$name]}" 2>/dev/null || true
         wait "${running[$name]}" || true
         echo "== $name, stopped early"
-        cat "$work/$name.log"
+        tail -n 5 "$work/$name.log"
     done
 }
 
-# Sets `work` to a temporary directory. On exit, the background commands are stopped and the directory is deleted.
+# Prints the tests that failed in this run. Maven names them before its summary, far from the end of the output.
+report_failed_tests() {
+    find . -name node_modules -prune -o -path '*/surefire-reports/*.txt' ! -name '*-output.txt' -newer "$work/started" \
+        -exec grep -h -A 8 -E '<<< (FAILURE|ERROR)!$' {} + || true
+}
+
+# Sets `work` to a temporary directory. On exit, the background commands are stopped, failed tests are named, and the
+# directory is deleted.
 create_work_directory() {
     work=$(mktemp -d)
-    trap 'stop_background; rm -rf "$work"' EXIT
+    touch "$work/started"
+    trap 'stop_background; report_failed_tests; rm -rf "$work"' EXIT
 }

@@ -133,6 +133,7 @@
           <systemPropertyVariables>
             <!-- A distinct file name avoids a clash with test-kit's logback-test.xml. -->
             <logback.configurationFile>system-tests-logback.xml</logback.configurationFile>
+            <test.fork>0${surefire.forkNumber}</test.fork>
             <houses.maven>${maven.home}/bin/mvn</houses.maven>
             <houses>${houses}</houses>
           </systemPropertyVariables>

@@ -1,7 +1,8 @@
 <configuration>
   <!-- Injected faults cause many errors, so the log goes to a file for diagnosing failed tests. -->
   <appender name="file" class="ch.qos.logback.core.FileAppender">
-    <file>target/system-tests.log</file>
+    <!-- Forks that shared a file would overwrite each other's lines. -->
+    <file>target/system-tests-${test.fork:-1}.log</file>
     <append>false</append>
     <encoder>
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{20} %msg%n%rEx{12}</pattern>

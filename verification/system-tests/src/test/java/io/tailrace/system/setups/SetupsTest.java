@@ -35,7 +35,7 @@ class SetupsTest {
             run.problems().forEach(problem -> problems.add(setup.name() + ": " + problem));
         }
         assertThat(problems)
-                .withFailMessage("%s%nLogs: %s and system-tests.log beside it", String.join("\n", problems), logs)
+                .withFailMessage("%s%nLogs: %s and system-tests-*.log beside it", String.join("\n", problems), logs)
                 .isEmpty();
     }
 
