@@ -73,7 +73,7 @@ public final class EngineVerbs extends Verb.Group {
                 "  tailrace engine recover --accept-gap --note 'test data, INC-4711'",
                 "",
                 "--from-table advances or recreates the slot and compares the raw topics by id with the tables at that point.",
-                "It publishes the missing rows: events in insert order, then pending commands by created_at and id.",
+                "It publishes the missing rows: events in insert order, then pending commands in the order in which they fall due.",
                 "The slot captures all later commits. Both modes are recorded in the operations topic."
             })
     static final class RecoverVerb extends Verb.OnOneSource {
