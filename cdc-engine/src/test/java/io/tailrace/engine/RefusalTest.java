@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
@@ -263,7 +264,7 @@ class RefusalTest {
     static void deletePosition(Stack stack) throws Exception {
         // A tombstone deletes the position.
         try (KafkaProducer<byte[], byte[]> producer =
-                new KafkaProducer<>(ClientSettings.producer(new KafkaConfig(stack.bootstrapServers(), Map.of())))) {
+                KafkaClients.producer(ClientSettings.producer(new KafkaConfig(stack.bootstrapServers(), Map.of())))) {
             producer.send(new ProducerRecord<>(
                             stack.namespace() + ".positions", slot(stack).getBytes(StandardCharsets.UTF_8), null))
                     .get();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.MissingConfig;
 import io.tailrace.contract.config.RouterConfig;
@@ -150,7 +151,7 @@ class EventPipelineTest {
                     .get(0);
             try (Admin admin = shop.stack.admin();
                     KafkaProducer<byte[], byte[]> router =
-                            new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
+                            KafkaClients.producer(ClientSettings.producer(shop.config.kafka()))) {
                 admin.deleteRecords(Map.of(new TopicPartition(destination, 0), RecordsToDelete.beforeOffset(-1)))
                         .all()
                         .get();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
@@ -70,7 +71,7 @@ final class ExecutorFixture implements AutoCloseable {
             new TopicProvisioner(admin, stack.bootstrapServers(), true)
                     .ensure(new TopicCatalog(config.topicNames(), config.topics()).executorTopics(List.of()));
         }
-        this.router = new KafkaProducer<>(ClientSettings.producer(config.kafka()));
+        this.router = KafkaClients.producer(ClientSettings.producer(config.kafka()));
     }
 
     static ExecutorFixture open(Stack stack) throws SQLException {

@@ -6,6 +6,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
@@ -54,7 +55,7 @@ class ScrubberTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 Connection writer = stack.connect();
                 KafkaProducer<byte[], byte[]> router =
-                        new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
+                        KafkaClients.producer(ClientSettings.producer(shop.config.kafka()))) {
             TailraceConfig config = withSecrets(shop);
             UUID done = insertEvent(stack, "sales.placed");
             UUID withoutPaths = insertEvent(stack, "stock.counted");
@@ -128,7 +129,7 @@ class ScrubberTest {
     void reportsGrowingLagWhileDatabaseIsDown(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 KafkaProducer<byte[], byte[]> router =
-                        new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
+                        KafkaClients.producer(ClientSettings.producer(shop.config.kafka()))) {
             TailraceConfig config = withSecrets(shop);
             UUID done = insertEvent(stack, "sales.placed");
             sendDone(router, config, Topics.EVENTS, headers(done, "sales.placed", config.ceSource()));
@@ -158,7 +159,7 @@ class ScrubberTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 Connection application = stack.connect();
                 KafkaProducer<byte[], byte[]> router =
-                        new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
+                        KafkaClients.producer(ClientSettings.producer(shop.config.kafka()))) {
             TailraceConfig config = withSecrets(shop);
             UUID refused = insertEvent(stack, "sales.refused");
             UUID locked = insertEvent(stack, "sales.locked");
@@ -206,7 +207,7 @@ class ScrubberTest {
     void lockedRowsAreRetriedInTurns(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 KafkaProducer<byte[], byte[]> router =
-                        new KafkaProducer<>(ClientSettings.producer(shop.config.kafka()))) {
+                        KafkaClients.producer(ClientSettings.producer(shop.config.kafka()))) {
             TailraceConfig config = withSecrets(shop);
             stack.execute(
                     "INSERT INTO tailrace.outbox (id, event_name, payload) SELECT lpad(n::text, 32, '0')::uuid,"

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.cli.CliRunner;
 import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.output.ExitCodes;
@@ -132,7 +133,7 @@ class RoutesVerbsTest {
         try (Admin admin = Admin.create(ClientSettings.admin(kafka))) {
             admin.createTopics(topics).all().get(60, TimeUnit.SECONDS);
         }
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(ClientSettings.producer(kafka))) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
             String events = stack.namespace() + ".raw.events";
             var unusedFirst = producer.send(
                     record(events, "event", "sales.order", "{\"customer\":{\"card\":\"4711\",\"pin\":\"4711\"}}"));

@@ -86,9 +86,6 @@ public final class ReplySender implements AutoCloseable {
         settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, deliveryTimeoutMillis);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, sessionTimeout.toMillis() / MAX_BLOCK_DIVISOR);
         settings.put(ProducerConfig.LINGER_MS_CONFIG, 0);
-        // A new partition may reject the first batch and accept the second, leaving the first permanently out of
-        // sequence.
-        settings.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
         this.producer = new LoginRetryingProducer(settings);
     }

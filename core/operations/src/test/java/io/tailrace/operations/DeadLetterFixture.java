@@ -1,6 +1,7 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
@@ -162,11 +163,7 @@ public final class DeadLetterFixture {
     }
 
     public void write(List<ProducerRecord<byte[], byte[]>> records) {
-        Map<String, Object> settings = ClientSettings.producer(config.kafka());
-        // A new partition may reject the first batch and accept the second, which leaves the first permanently out of
-        // sequence.
-        settings.put("max.in.flight.requests.per.connection", 1);
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(settings)) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(config.kafka()))) {
             List<Future<RecordMetadata>> sent =
                     records.stream().map(producer::send).toList();
             for (Future<RecordMetadata> each : sent) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
@@ -63,7 +64,7 @@ class TopicMetricsTest {
         config = RouterTestConfigs.of(
                 stack.namespace(), stack.bootstrapServers(), 2, routes, RetryPolicy.EVENTS, Path.of("unused"));
         admin = stack.admin();
-        producer = new KafkaProducer<>(ClientSettings.producer(config.kafka()));
+        producer = KafkaClients.producer(ClientSettings.producer(config.kafka()));
         new TopicProvisioner(admin, config.kafka().bootstrapServers(), true)
                 .ensure(new TopicCatalog(config.topicNames(), config.topics()).all(List.of()));
     }

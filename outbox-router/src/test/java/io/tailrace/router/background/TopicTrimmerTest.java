@@ -2,6 +2,7 @@ package io.tailrace.router.background;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.contract.config.KafkaConfig;
@@ -29,7 +30,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 
 /** Tests that trimming deletes only old records that all consumer groups have read. */
@@ -123,10 +123,8 @@ class TopicTrimmerTest {
     }
 
     private static void write(Stack stack, String topic, int records) {
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", stack.bootstrapServers()),
-                new ByteArraySerializer(),
-                new ByteArraySerializer())) {
+        try (KafkaProducer<byte[], byte[]> producer =
+                KafkaClients.producer(Map.of("bootstrap.servers", stack.bootstrapServers()))) {
             for (int i = 0; i < records; i++) {
                 var unused = producer.send(new ProducerRecord<>(topic, "x".getBytes(StandardCharsets.UTF_8)));
             }

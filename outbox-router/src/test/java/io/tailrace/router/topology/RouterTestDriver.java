@@ -39,6 +39,7 @@ import java.util.Properties;
 import java.util.function.Function;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.TestOutputTopic;
 import org.apache.kafka.streams.TopologyTestDriver;
@@ -72,6 +73,7 @@ public final class RouterTestDriver implements AutoCloseable {
 
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
+    private final Path stateDirectory = createTempDirectory();
     private final TopologyTestDriver driver;
     private final Map<String, TestOutputTopic<byte[], byte[]>> outputs = new HashMap<>();
 
@@ -125,7 +127,7 @@ public final class RouterTestDriver implements AutoCloseable {
             Function<String, KeyValueBytesStoreSupplier> stores,
             InstanceSettings instance) {
         RetryPolicy retry = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
-        TailraceConfig config = RouterTestConfigs.of("shop", "nowhere:9092", 1, routes, retry, createTempDirectory());
+        TailraceConfig config = RouterTestConfigs.of("shop", "nowhere:9092", 1, routes, retry, stateDirectory);
         topics = config.topicNames();
         List<String> problems = new ArrayList<>();
         liveRoutes = new ReloadableRoutes(RoutingTable.compile(routes, retry, topics, List.of(), problems));
@@ -311,6 +313,11 @@ public final class RouterTestDriver implements AutoCloseable {
     @Override
     public void close() {
         driver.close();
+        try {
+            Utils.delete(stateDirectory.toFile());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     record OutputRecord(@Nullable String key, @Nullable String value, Headers headers) {

@@ -1,6 +1,7 @@
 package io.tailrace.broker.client;
 
 import io.tailrace.contract.Daemons;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -43,11 +44,24 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
     private volatile @Nullable Exception dropCause;
 
     protected ByteProducer(Map<String, Object> settings) {
-        super(settings, new ByteArraySerializer(), new ByteArraySerializer());
+        super(keepingOrder(settings), new ByteArraySerializer(), new ByteArraySerializer());
         Object maxBlock = settings.getOrDefault(
                 ProducerConfig.MAX_BLOCK_MS_CONFIG,
                 ProducerConfig.configDef().defaultValues().get(ProducerConfig.MAX_BLOCK_MS_CONFIG));
         this.maxBlockMillis = Long.parseLong(String.valueOf(maxBlock).strip());
+    }
+
+    /**
+     * Allows a producer without transactions only one request at a time. A broker that is still creating a partition can
+     * refuse the first batch and accept the second, and then refuses the first for good (KAFKA-15591). In a transaction,
+     * readers never see such a batch, because the commit fails.
+     */
+    static Map<String, Object> keepingOrder(Map<String, Object> settings) {
+        Map<String, Object> effective = new HashMap<>(settings);
+        if (settings.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG) == null) {
+            effective.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
+        }
+        return effective;
     }
 
     @Override

@@ -44,6 +44,15 @@ class ByteProducerTest {
     }
 
     @Test
+    void onlyTransactionsMayHaveSeveralRequestsInFlight() {
+        String inFlight = ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION;
+
+        assertThat(ByteProducer.keepingOrder(Map.of(inFlight, 5))).containsEntry(inFlight, 1);
+        assertThat(ByteProducer.keepingOrder(Map.of(inFlight, 5, ProducerConfig.TRANSACTIONAL_ID_CONFIG, "engine")))
+                .containsEntry(inFlight, 5);
+    }
+
+    @Test
     void commitThrowsTheFailureOfARecord(Stack stack) throws Exception {
         String topic = stack.createTopic("rows", 1);
         KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 60_000);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.broker.BrokerTestConfigs;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
@@ -55,7 +56,7 @@ class GroupOffsetInitializerTest {
         String topic = stack.createTopic("due", 2);
         partition0 = new TopicPartition(topic, 0);
         partition1 = new TopicPartition(topic, 1);
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(ClientSettings.producer(kafka))) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
             for (int i = 0; i < 5; i++) {
                 AdminCalls.await(producer.send(new ProducerRecord<>(topic, 0, null, new byte[1])));
             }
@@ -304,7 +305,7 @@ class GroupOffsetInitializerTest {
     }
 
     private void writeState(String state) {
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(ClientSettings.producer(kafka))) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
             AdminCalls.await(producer.send(
                     new ProducerRecord<>(operations, key().array(), state.getBytes(StandardCharsets.UTF_8))));
         }

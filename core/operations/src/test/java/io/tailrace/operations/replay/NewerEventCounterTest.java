@@ -3,6 +3,7 @@ package io.tailrace.operations.replay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RawRecord;
@@ -64,7 +65,7 @@ class NewerEventCounterTest {
         DeadLetterFixture dlq = new DeadLetterFixture(config);
         deadLetters = new DeadLetterAdmin(config);
         admin = stack.admin();
-        producer = new KafkaProducer<>(ClientSettings.producer(config.kafka()));
+        producer = KafkaClients.producer(ClientSettings.producer(config.kafka()));
         for (int n = 0; n < KEYS.size(); n++) {
             writeRaw("row-" + n, KEYS.get(n));
         }
