@@ -7,6 +7,7 @@ import io.tailrace.engine.source.MovedTables;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.moved.MovedTableCheck;
 import io.tailrace.postgres.moved.MovedTableStatus;
+import io.tailrace.postgres.moved.TriggerRepair;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -104,6 +105,12 @@ final class MovedTrigger {
                 ALTER TABLE %4$s ENABLE ALWAYS TRIGGER %3$s""".formatted(function, outboxOwner(), OutboxTable.TRIGGER, table.qualified()));
         // A new partition gets a copy of the trigger, for which its creator needs this right.
         Sql.run(connection, "GRANT EXECUTE ON FUNCTION %s TO %s".formatted(function, ownerOf(table.qualified())));
+        boolean replacesOther = before.flatMap(MovedTableStatus::carrier)
+                .filter(carrier -> !carrier.equals(table.qualified()))
+                .isPresent();
+        if (replacesOther || before.flatMap(MovedTableStatus::problem).isPresent()) {
+            TriggerRepair.record(connection, tables, table.qualified());
+        }
         return id;
     }
 

@@ -165,6 +165,9 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                     executors and reset their group to the offset above instead; the inbox drops what was handled.""",
                         "tailrace reconcile --subscription %s --since %s --until %s%s"
                                 .formatted(group.subscription(), first, end, source));
+            case NO_PAYLOAD -> new Remedy("""
+                    Only the outbox has these payloads. Insert the events again with new ids, because consumers drop an id
+                    that they know. Then accept the empty ones. This accepts all missing rows, so mend any others first:""", "tailrace verify " + window + source + " --accept missing");
             case DOUBLED -> new Remedy("""
                     A copy cannot be taken back. Subscriptions drop it; tell other consumers to drop it by its ce_id. Keep the
                     brokers' logs, to find the cause. Then accept the copies:""", "tailrace verify " + window + source + " --accept doubled");

@@ -14,6 +14,7 @@ import io.tailrace.engine.EngineOperations;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.EventResender;
 import io.tailrace.operations.verify.Finding;
+import io.tailrace.operations.verify.MissedRows;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.operations.verify.Verifier;
 import io.tailrace.operations.verify.VerifyRecords;
@@ -199,7 +200,9 @@ public final class VerifyVerb extends Verb.WithOutput {
                 .toList();
         try (LoggedAction log = new LoggedAction(spec, source)) {
             records.accept(findings, operator.by);
-            String result = "%s rows accepted: %s".formatted(verdict.text(), findings.size());
+            int repairs = verdict == Verdict.MISSING ? new MissedRows(source).accept(report, operator.by) : 0;
+            String result = "%s rows accepted: %s".formatted(verdict.text(), findings.size())
+                    + (repairs == 0 ? "" : "; repairs of moved tables accepted: " + repairs);
             log.complete(result);
             err().println(result);
         }

@@ -48,7 +48,7 @@ final class EventJudge {
     }
 
     /** @param facts of the channel {@code events} */
-    List<Outcome> judge(List<Fact> facts) {
+    List<Outcome> judge(List<Fact> facts, Optional<StoredPayload> payload) {
         List<Fact> rows = Fact.select(facts, Kind.ROW);
         // A row that copies another's id and occurred_at shares its recorded insert time, so such rows count once.
         List<Fact> windowRows = group(rows.stream().filter(row -> look.contains(row.time())), Fact::digest).stream()
@@ -70,7 +70,11 @@ final class EventJudge {
         List<Outcome> outcomes = new ArrayList<>();
         for (List<Fact> event : subjects) {
             if (!isCapturedAnew || event.stream().anyMatch(Fact::isRaw)) {
-                outcomes.add(judgeEvent(event, facts, events.size() == 1));
+                Outcome outcome = judgeEvent(event, facts, events.size() == 1);
+                // Of several events with one id, the row may belong to another.
+                outcomes.add(payload.filter(any -> outcome.verdict() == Verdict.DELIVERED && events.size() == 1)
+                        .flatMap(stored -> stored.judge(event))
+                        .orElse(outcome));
             }
         }
         windowRows.stream().skip(events.size()).forEach(row -> outcomes.add(judgeUncaptured(row, facts)));

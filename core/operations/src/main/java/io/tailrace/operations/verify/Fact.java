@@ -43,6 +43,10 @@ record Fact(
         COPY,
         /** Like {@link #COPY}, for an event that {@link EventResender} sent again. */
         RESENT_COPY,
+        /** Accompanies a {@link #RAW} event whose record says that its row has no payload. */
+        EMPTY_RAW,
+        /** Accompanies a record of a destination that has no value. */
+        EMPTY_COPY,
         /** A record of the audit feed. The topic lists the destinations; partition and offset are the raw record's. */
         AUDIT,
         /** A record that the router or an executor has yet to finish. */

@@ -37,6 +37,8 @@ public record Finding(
         NO_DEAD_LETTER,
         /** A subscription has passed an event without handling it. */
         SKIPPED,
+        /** An event has arrived without the payload that its transaction committed. */
+        NO_PAYLOAD,
         /** An event is in the raw topic or in a destination more than once. */
         DOUBLED;
 

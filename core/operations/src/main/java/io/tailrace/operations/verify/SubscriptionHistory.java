@@ -1,10 +1,13 @@
 package io.tailrace.operations.verify;
 
 import io.tailrace.broker.topic.PatternHistory;
+import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -32,23 +35,36 @@ final class SubscriptionHistory {
     }
 
     /** The metadata of an offset has the digest of its reader's patterns, if a topic's hash follows as a second tag. */
-    private static final Pattern READER = Pattern.compile("[^@]*@([0-9a-f]{8})[^@]*@[^@]*");
+    private static final Pattern READER = Pattern.compile("[^@]*@([0-9a-f]{8})([^@]*)@[^@]*");
+
+    /** After that digest come the earlier readers that took more: digest, offset and epoch second of their end. */
+    private static final Pattern FORMER_READER = Pattern.compile(",([0-9a-f]{8}):([0-9]{1,18}):([0-9]{1,12})");
 
     private record Start(List<String> patterns, long time) {}
 
+    private record FormerReader(String digest, long offset, long time) {}
+
     private final SubscriptionConfig subscription;
     private final String redeliveryTopic;
+    private final RetentionConfig retention;
     private final String patternsPrefix;
     private final String begunPrefix;
     private final String sincePrefix;
     private final Map<String, Long> sinceByPattern = new HashMap<>();
     private final Map<String, List<String>> patternsByDigest = new HashMap<>();
     private final Map<TopicPartition, String> readers = new HashMap<>();
-    private final Map<List<String>, Start> firstStarts = new HashMap<>();
+    private final Map<TopicPartition, List<FormerReader>> formerReaders = new HashMap<>();
+    private final List<Start> starts = new ArrayList<>();
     private final Map<String, Long> begunByTopic = new HashMap<>();
     private List<String> latest;
 
-    SubscriptionHistory(SubscriptionConfig subscription, String source, String group, String redeliveryTopic) {
+    SubscriptionHistory(
+            SubscriptionConfig subscription,
+            String source,
+            String group,
+            String redeliveryTopic,
+            RetentionConfig retention) {
+        this.retention = retention;
         this.redeliveryTopic = redeliveryTopic;
         this.sincePrefix = PatternHistory.prefix(subscription.name(), source);
         this.subscription = subscription;
@@ -63,9 +79,16 @@ final class SubscriptionHistory {
             latest = value.lines().toList();
         }
         if (key.startsWith(patternsPrefix)) {
-            firstStarts.computeIfAbsent(value.lines().toList(), patterns -> new Start(patterns, time));
-            patternsByDigest.put(
-                    key.substring(patternsPrefix.length()), value.lines().toList());
+            List<String> patterns = value.lines().toList();
+            // Of a series of starts with the same patterns, only the first and the last matter.
+            if (starts.size() > 1
+                    && starts.stream()
+                            .skip(starts.size() - 2L)
+                            .allMatch(start -> start.patterns().equals(patterns))) {
+                starts.remove(starts.size() - 1);
+            }
+            starts.add(new Start(patterns, time));
+            patternsByDigest.put(key.substring(patternsPrefix.length()), patterns);
         } else if (key.startsWith(sincePrefix)) {
             PatternHistory.Start.parse(value)
                     .ifPresent(start -> sinceByPattern.put(
@@ -83,6 +106,14 @@ final class SubscriptionHistory {
         Matcher tag = READER.matcher(metadata);
         if (tag.matches()) {
             readers.put(partition, tag.group(1));
+            formerReaders.put(
+                    partition,
+                    FORMER_READER
+                            .matcher(tag.group(2))
+                            .results()
+                            .map(each -> new FormerReader(
+                                    each.group(1), Long.parseLong(each.group(2)), Long.parseLong(each.group(3)) * 1000))
+                            .toList());
         }
     }
 
@@ -122,10 +153,40 @@ final class SubscriptionHistory {
                 .filter(pattern -> sinceByPattern.containsKey(pattern) && matches(List.of(pattern), copy))
                 .map(pattern -> sinceByPattern.getOrDefault(pattern, 0L))
                 .min(Comparator.naturalOrder());
-        return since.map(time -> time <= copy.time())
-                .orElseGet(() -> firstStarts.values().stream().allMatch(start -> matches(start.patterns(), copy))
-                        || firstStarts.values().stream()
+        return since.map(time -> time <= copy.time() || hadFormerPattern(copy, time))
+                .orElseGet(() -> starts.stream().allMatch(start -> matches(start.patterns(), copy))
+                        || starts.stream()
                                 .anyMatch(start -> start.time() <= copy.time() && matches(start.patterns(), copy)));
+    }
+
+    /**
+     * Whether a pattern such as {@code crm.*} took the event, and was removed recently enough for the executor that added
+     * {@code crm.lead} to go back. The offset says so exactly. If it has lost that, the starts must tell.
+     */
+    private boolean hadFormerPattern(Fact copy, long added) {
+        long oldest = retention.oldestDeduplicated(Instant.ofEpochMilli(added)).toEpochMilli();
+        return formerReaders.getOrDefault(new TopicPartition(copy.topic(), copy.partition()), List.of()).stream()
+                        .anyMatch(reader -> reader.offset() <= copy.offset()
+                                && reader.time() >= oldest
+                                && matches(patternsByDigest.getOrDefault(reader.digest(), List.of()), copy))
+                || hadFormerStart(copy, oldest);
+    }
+
+    /** Compaction can hide when a pattern was removed, but that was after its last start. */
+    private boolean hadFormerStart(Fact copy, long oldest) {
+        long lastStart = starts.stream()
+                .filter(start -> start.time() <= copy.time() && matches(start.patterns(), copy))
+                .mapToLong(Start::time)
+                .max()
+                .orElse(Long.MIN_VALUE);
+        long begun = begunByTopic.getOrDefault(copy.topic(), Long.MAX_VALUE);
+        boolean hadTopic = begun <= copy.time()
+                && starts.stream().noneMatch(start -> start.time() > lastStart && start.time() <= begun);
+        // Executors that record no pattern's start leave no position to go back to.
+        return lastStart >= oldest
+                && hadTopic
+                && sinceByPattern.entrySet().stream()
+                        .anyMatch(each -> each.getValue() <= copy.time() && matches(List.of(each.getKey()), copy));
     }
 
     private static boolean matches(List<String> patterns, Fact event) {

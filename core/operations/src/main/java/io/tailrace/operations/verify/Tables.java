@@ -119,6 +119,11 @@ final class Tables {
         connection.setAutoCommit(false);
     }
 
+    /** The qualified name. */
+    String outbox() {
+        return outbox;
+    }
+
     /**
      * Adds the events that were inserted in the window. Time-ordered ids are found by their index.
      *
@@ -369,7 +374,7 @@ final class Tables {
         return new UUID(Math.max(0, millis) << 16, 0);
     }
 
-    private <T> List<T> queryByIds(String sql, Sql.RowMapper<T> mapper, Collection<UUID> ids) throws SQLException {
+    <T> List<T> queryByIds(String sql, Sql.RowMapper<T> mapper, Collection<UUID> ids) throws SQLException {
         List<UUID> all = List.copyOf(ids);
         List<T> rows = new ArrayList<>();
         for (int from = 0; from < all.size(); from += ROWS_PER_STATEMENT) {

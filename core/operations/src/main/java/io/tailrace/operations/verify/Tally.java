@@ -112,8 +112,8 @@ final class Tally {
         Finding finding = outcome.finding();
         if (finding != null) {
             suspicions.add(Suspicion.of(finding, outcome.version()));
-            needsEngine |=
-                    !Set.of(Fault.DOUBLED, Fault.NOT_DELIVERED, Fault.SKIPPED).contains(finding.fault());
+            needsEngine |= !Set.of(Fault.DOUBLED, Fault.NOT_DELIVERED, Fault.SKIPPED, Fault.NO_PAYLOAD)
+                    .contains(finding.fault());
         }
     }
 

@@ -17,6 +17,7 @@ import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.OperatorDatabase;
@@ -82,7 +83,11 @@ final class TopicEvidence {
                 .forEach(each -> histories.put(
                         each.name(),
                         new SubscriptionHistory(
-                                each, config.source().name(), group(each.name()), topics.redelivery(each.name()))));
+                                each,
+                                config.source().name(),
+                                group(each.name()),
+                                topics.redelivery(each.name()),
+                                config.retention())));
     }
 
     void read() {
@@ -174,6 +179,9 @@ final class TopicEvidence {
                                 destinations.of(fact);
                             }
                         });
+                        if (kind == Kind.RAW && channel.equals(Topics.EVENTS) && headers.has(PayloadForm.NULL)) {
+                            fact(Kind.EMPTY_RAW, channel, record, headers).ifPresent(look::add);
+                        }
                     }
                     if (record.offset() >= routed.getOrDefault(new TopicPartition(topic, record.partition()), 0L)) {
                         String target =
@@ -331,6 +339,9 @@ final class TopicEvidence {
                     && headers.text(HeaderName.REPLAY_ID).isEmpty();
             fact(isResent ? Kind.RESENT_COPY : Kind.COPY, Topics.EVENTS, record, headers)
                     .ifPresent(fact -> look.add(fact.withDigest(contentDigest(fact, record))));
+            if (record.value() == null || record.value().length == 0) {
+                fact(Kind.EMPTY_COPY, Topics.EVENTS, record, headers).ifPresent(look::add);
+            }
         });
     }
 

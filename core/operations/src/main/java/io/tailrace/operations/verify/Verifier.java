@@ -145,6 +145,7 @@ public final class Verifier {
             tables.movedTableProblems().forEach(problem -> tally.add(new Gap(problem, true)));
             return tables.awaitEngine(SETTLE_TIME, () -> false);
         });
+        new MissedRows(config).report(look, tally);
         // A row that the engine has not reached becomes a suspect. Only then is it worth waiting for the engine.
         TopicEvidence topics = judge(look, reader, destinations, Optional.empty(), tally);
         topics.foreignRecords()
@@ -186,7 +187,7 @@ public final class Verifier {
         return withTables(tables -> {
             look.drain(facts -> {
                 Map<UUID, List<Fact>> byId = facts.stream().collect(Collectors.groupingBy(Fact::id));
-                judgeBatch(byId, tables, events, handlers)
+                judgeBatch(byId, StoredPayload.read(tables, facts), tables, events, handlers)
                         .forEach((id, outcomes) ->
                                 tally.add(look, id, outcomes, accepted(byId.getOrDefault(id, List.of()))));
                 judged.add(byId.size());
@@ -197,13 +198,20 @@ public final class Verifier {
     }
 
     private Map<UUID, List<Outcome>> judgeBatch(
-            Map<UUID, List<Fact>> byId, Tables tables, EventJudge events, HandlerJudge handlers) throws SQLException {
+            Map<UUID, List<Fact>> byId,
+            Map<UUID, StoredPayload> payloads,
+            Tables tables,
+            EventJudge events,
+            HandlerJudge handlers)
+            throws SQLException {
         Map<UUID, List<Outcome>> outcomes = new HashMap<>();
         byId.forEach((id, facts) -> outcomes.put(
                 id,
-                new ArrayList<>(events.judge(facts.stream()
-                        .filter(fact -> fact.channel().equals(Topics.EVENTS))
-                        .toList()))));
+                new ArrayList<>(events.judge(
+                        facts.stream()
+                                .filter(fact -> fact.channel().equals(Topics.EVENTS))
+                                .toList(),
+                        Optional.ofNullable(payloads.get(id))))));
         for (String channel : config.channels()) {
             if (!channel.equals(Topics.EVENTS)) {
                 Map<UUID, Fact> subjects = new HashMap<>();

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  * <table>
  * <caption>Keys</caption>
  * <tr><td>{@code accepted/<id>/<channel>/<verdict>/<copies>}</td><td>the operator who accepted a finding</td></tr>
+ * <tr><td>{@code repaired/<time>/<table>}</td><td>the operator who accepted {@link MissedRows}</td></tr>
  * <tr><td>{@code cursor}</td><td>where upkeep's next pass begins, and {@code held} if rows there are unjudged</td></tr>
  * <tr><td>{@code alarm}</td><td>the wrong rows that upkeep has found</td></tr>
  * <tr><td>{@code mended}</td><td>the alarm that a later verification no longer confirmed</td></tr>
@@ -92,7 +93,7 @@ public final class VerifyRecords {
         return prefix(config) + "accepted/";
     }
 
-    private static String prefix(TailraceConfig config) {
+    static String prefix(TailraceConfig config) {
         return "verify/" + config.source().name() + "/";
     }
 

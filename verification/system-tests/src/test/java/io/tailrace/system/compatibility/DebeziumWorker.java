@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
 /** A Kafka Connect worker in a child JVM, with one outbox connector for each table. Slots are named after the tables. */
-final class DebeziumWorker {
+public final class DebeziumWorker {
 
     static final Duration TIMEOUT = Duration.ofMinutes(2);
     static final String COLUMNS = "id bigserial PRIMARY KEY, aggregatetype text, aggregateid text, payload text";
@@ -44,7 +44,7 @@ final class DebeziumWorker {
     }
 
     /** Creates the table {@code events} with the publication and slot of a connector that does not run. */
-    static DebeziumWorker stopped(Stack stack, Path directory) throws IOException, SQLException {
+    public static DebeziumWorker stopped(Stack stack, Path directory) throws IOException, SQLException {
         DebeziumWorker debezium = new DebeziumWorker(stack, directory);
         debezium.add("events", COLUMNS, "");
         stack.execute(
@@ -54,7 +54,7 @@ final class DebeziumWorker {
     }
 
     /** Moves {@code events} in, and confirms positions in the connector's place. Returns the verb's output. */
-    String moveByAdvancingSlot(TestPipeline pipeline) throws Exception {
+    public String moveByAdvancingSlot(TestPipeline pipeline) throws Exception {
         Future<String> move = CompletableFuture.supplyAsync(() -> pipeline.run(moveIn("events")));
         await().atMost(TIMEOUT).until(() -> {
             advanceSlot();

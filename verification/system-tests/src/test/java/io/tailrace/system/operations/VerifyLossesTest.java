@@ -11,11 +11,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.system.compatibility.DebeziumWorker;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -26,10 +31,13 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Plants each kind of loss. {@code verify} must name its rows, and be clean after the remedy that it prints. */
 @RealParts
 class VerifyLossesTest {
+
+    private static final String SET_PAYLOAD = "UPDATE tailrace.outbox SET payload = %s WHERE id = '%s'";
 
     /** A broker that drops a transaction's marker loses or doubles the router's output in the same way. */
     @Test
@@ -218,5 +226,106 @@ class VerifyLossesTest {
                     .until(() -> !pipeline.app.effectsOf("item-1").isEmpty());
             assertThat(pipeline.parts.run("verify")).contains("Clean");
         }
+    }
+
+    /** An engine that reads on while the payload's column has another name writes such raw records. */
+    @Test
+    @Tag("ci")
+    void namesEventsThatArrivedWithoutTheirPayloads(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            String raw = pipeline.parts.topics().rawEvents();
+            pipeline.parts.start(PipelineStage.ENGINE);
+            List<UUID> lost = List.of(insertPayloads(pipeline, "'{}', NULL"), insertPayloads(pipeline, "NULL, 'a'"));
+            List<ConsumerRecord<byte[], byte[]>> whole = pipeline.awaitRecords(raw, 2);
+            pipeline.deleteRecords(raw);
+            pipeline.copy(whole.stream().map(VerifyLossesTest::withoutPayload).toList(), raw, true);
+            stack.execute(
+                    "ALTER TABLE tailrace.outbox RENAME payload TO x; ALTER TABLE tailrace.outbox RENAME x TO payload");
+
+            for (String harmless : List.of("NULL, NULL", "'null', NULL", "NULL, ''")) {
+                insertPayloads(pipeline, harmless);
+            }
+            stack.execute(
+                    SET_PAYLOAD.formatted("'{}'", insertPayloads(pipeline, "NULL, NULL")),
+                    SET_PAYLOAD.formatted("NULL", insertPayloads(pipeline, "'{}', NULL")));
+            pipeline.parts.start(PipelineStage.ROUTER);
+            pipeline.awaitRecords(pipeline.sales, 7);
+
+            pipeline.mend(pipeline.expectWrong("missing events", lost));
+
+            // After scrubbing, the row no longer proves what was inserted.
+            stack.execute(SET_PAYLOAD.formatted("'{}'", lost.get(0)));
+            assertThat(pipeline.parts.run("verify", 3)).contains("1 row: the event arrived without a payload");
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void isNotCleanAfterAttachUntilMissedRowsAreAccepted(Stack stack, @TempDir Path directory) throws Exception {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            DebeziumWorker.stopped(stack, directory).moveByAdvancingSlot(pipeline.parts);
+            pipeline.parts.start(PipelineStage.ROUTER);
+            pipeline.parts.run("db attach events");
+            assertThat(pipeline.report().gaps()).isEmpty();
+
+            // The first acceptance must not cover the second fault.
+            for (int fault = 0; fault < 2; fault++) {
+                stack.execute("ALTER TABLE events DISABLE TRIGGER ALL", "INSERT INTO events VALUES (DEFAULT, 'a')");
+                pipeline.parts.run("db attach events");
+                pipeline.parts.run("db attach events");
+
+                assertThat(pipeline.parts.run("verify", 3))
+                        .contains("moved table public.events may have missed rows", "--accept missing");
+                assertThat(pipeline.report(Instant.now(), Duration.ZERO).gaps()).isEmpty();
+                assertThat(pipeline.parts.run("verify --accept missing")).contains("Clean", "an operator has accepted");
+            }
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void namesSkippedEventsOfPatternThatCameBackNarrower(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.startExecutor();
+            pipeline.app.insertEvent("sales.paid", "order-1", 1);
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
+            restartWith(pipeline, "sales.paid");
+            pipeline.app.insertEvent("sales.lead", "order-1", 2);
+            UUID skipped = pipeline.app.insertEvent(SOLD, "order-1", 3);
+            pipeline.app.insertEvent("sales.paid", "order-1", 4);
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 2L));
+
+            // The executor goes back for such an event, unless the offset has lost its metadata.
+            restartWith(pipeline, "sales.paid", "sales.lead");
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 3L));
+            pipeline.stopExecutor();
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
+            restartWith(pipeline, "sales.paid", "sales.lead", SOLD);
+
+            pipeline.mend(pipeline.expectWrong("missing billing", List.of(skipped)));
+            await().atMost(TIMEOUT).until(() -> pipeline.app.effects().size() == 4);
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 4L));
+        }
+    }
+
+    private static void restartWith(VerifiedPipeline pipeline, String... patterns) {
+        pipeline.stopExecutor();
+        pipeline.parts.configure(settings -> settings.subscription(BILLING, patterns));
+        pipeline.startExecutor();
+    }
+
+    private static UUID insertPayloads(VerifiedPipeline pipeline, String jsonAndBinary) throws SQLException {
+        return UUID.fromString(pipeline.app.queryString(
+                "INSERT INTO tailrace.outbox (event_name, payload, payload_binary) VALUES ('%s', %s) RETURNING id"
+                        .formatted(SOLD, jsonAndBinary)));
+    }
+
+    private static ConsumerRecord<byte[], byte[]> withoutPayload(ConsumerRecord<byte[], byte[]> whole) {
+        ConsumerRecord<byte[], byte[]> empty = new ConsumerRecord<>(whole.topic(), 0, 0, whole.key(), null);
+        whole.headers().forEach(empty.headers()::add);
+        empty.headers().remove("tailrace-payload").add("tailrace-payload", "null".getBytes(StandardCharsets.UTF_8));
+        return empty;
     }
 }
