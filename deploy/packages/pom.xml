@@ -87,6 +87,31 @@
                 <java classname="io.tailrace.cli.ShellFiles" classpathref="maven.runtime.classpath" fork="true" failonerror="true">
                   <arg file="${stage}/share"/>
                 </java>
+                <copy todir="${stage}/manual">
+                  <fileset dir="../..">
+                    <include name="README.md"/>
+                    <include name="CHANGELOG.md"/>
+                    <include name="docs/**/*.md"/>
+                    <include name="docs/*.png"/>
+                    <include name="docs/reference/released/*.txt"/>
+                    <include name="connect-config/*"/>
+                    <include name="deploy/alerts.yml"/>
+                    <include name="deploy/dashboard.json"/>
+                    <include name="deploy/prometheus.yml"/>
+                    <include name="deploy/runbooks/*.md"/>
+                    <include name="deploy/tailrace.yml"/>
+                    <include name="verification/benchmarks/README.md"/>
+                    <include name="examples/README.md"/>
+                    <include name="examples/*/pom.xml"/>
+                    <include name="examples/*/src/**"/>
+                    <include name="examples/node/*.js"/>
+                    <include name="examples/node/*.json"/>
+                  </fileset>
+                </copy>
+                <!-- The manual also links to source files, which are not in the package. -->
+                <java sourcefile="${project.basedir}/src/manual/UnlinkMissing.java" fork="true" failonerror="true">
+                  <arg file="${stage}/manual"/>
+                </java>
               </target>
             </configuration>
           </execution>

@@ -40,26 +40,8 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
-      <directory>${project.basedir}/../..</directory>
+      <directory>${stage}/manual</directory>
       <outputDirectory></outputDirectory>
-      <includes>
-        <include>README.md</include>
-        <include>CHANGELOG.md</include>
-        <include>docs/**/*.md</include>
-        <include>docs/*.png</include>
-        <include>connect-config/*</include>
-        <include>deploy/alerts.yml</include>
-        <include>deploy/dashboard.json</include>
-        <include>deploy/prometheus.yml</include>
-        <include>deploy/runbooks/*.md</include>
-        <include>deploy/tailrace.yml</include>
-        <include>verification/benchmarks/README.md</include>
-        <include>examples/README.md</include>
-        <include>examples/*/pom.xml</include>
-        <include>examples/*/src/**</include>
-        <include>examples/node/*.js</include>
-        <include>examples/node/*.json</include>
-      </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
