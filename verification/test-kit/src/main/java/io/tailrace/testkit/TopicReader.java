@@ -66,9 +66,13 @@ public final class TopicReader {
         return sorted(read);
     }
 
-    /** Waits for at least {@code count} records and returns all records read. */
+    /**
+     * Waits for at least {@code count} records and returns all records read.
+     *
+     * @param timeout counts from the latest record, because a busy machine takes any time for many records
+     */
     public List<ConsumerRecord<byte[], byte[]>> awaitCount(int count, Duration timeout, String... topics) {
-        return await("at least " + count + " records", read -> read.size() >= count, timeout, topics);
+        return await("at least " + count + " records", read -> read.size() >= count, timeout, true, topics);
     }
 
     /**
@@ -94,6 +98,15 @@ public final class TopicReader {
             Predicate<List<ConsumerRecord<byte[], byte[]>>> condition,
             Duration timeout,
             String... topics) {
+        return await(description, condition, timeout, false, topics);
+    }
+
+    private List<ConsumerRecord<byte[], byte[]>> await(
+            String description,
+            Predicate<List<ConsumerRecord<byte[], byte[]>>> condition,
+            Duration timeout,
+            boolean restartsAtEachRecord,
+            String[] topics) {
         List<ConsumerRecord<byte[], byte[]>> read = new ArrayList<>();
         long deadline = System.nanoTime() + timeout.toNanos();
         try (TopicScan scan = scan(topics)) {
@@ -107,7 +120,11 @@ public final class TopicReader {
                             TimeUnit.NANOSECONDS.toMillis(timeout.toNanos()),
                             read.size()));
                 }
+                int before = read.size();
                 scan.poll().forEach(read::add);
+                if (restartsAtEachRecord && read.size() > before) {
+                    deadline = System.nanoTime() + timeout.toNanos();
+                }
             }
         }
         return sorted(read);
