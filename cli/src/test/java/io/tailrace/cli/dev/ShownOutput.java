@@ -36,7 +36,10 @@ record ShownOutput(String text) {
                 .matcher(printed)
                 .replaceAll(entry ->
                         shownLines.contains(normalize(entry.group())) ? Matcher.quoteReplacement(entry.group()) : "");
-        String pattern = Arrays.stream(shown.split("…", -1)).map(Pattern::quote).collect(Collectors.joining("(?s:.*)"));
+        // On a line of its own, it may also stand for no line.
+        String pattern = Arrays.stream(shown.split("(?<=\n)…\n|…", -1))
+                .map(Pattern::quote)
+                .collect(Collectors.joining("(?s:.*)"));
 
         assertThat(normalize(withoutOtherLogs))
                 .withFailMessage("The page shows:%n%s%nbut the command printed:%n%s", text, printed)
