@@ -124,7 +124,7 @@ public final class ChangeOver {
             }
             Sql.run(connection, "UPDATE " + definitions + " SET awaited_lsn = NULL WHERE slot = ?", connector.slot());
         }
-        if (before.flatMap(MovedTableStatus::problem).isPresent()) {
+        if (before.filter(MovedTableStatus::mayMissRows).isPresent()) {
             progress.accept(MovedTableAdmin.MISSED_ROWS);
         }
         progress.accept("Tailrace publishes " + table.qualified() + cleanUpAdvice());

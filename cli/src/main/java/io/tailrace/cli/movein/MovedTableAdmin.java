@@ -61,7 +61,7 @@ public final class MovedTableAdmin {
         Optional<String> replaced = before.carrier().filter(carrier -> !carrier.equals(table.qualified()));
         List<String> lines = new ArrayList<>(List.of("Tailrace publishes new rows of " + table.qualified()
                 + replaced.map(carrier -> ", and no longer those of " + carrier).orElse("")));
-        if (before.problem().isPresent() || before.carrier().isEmpty() || replaced.isPresent()) {
+        if (before.mayMissRows() || replaced.isPresent()) {
             lines.add(MISSED_ROWS);
         }
         return lines;

@@ -108,7 +108,7 @@ final class MovedTrigger {
         boolean replacesOther = before.flatMap(MovedTableStatus::carrier)
                 .filter(carrier -> !carrier.equals(table.qualified()))
                 .isPresent();
-        if (replacesOther || before.flatMap(MovedTableStatus::problem).isPresent()) {
+        if (replacesOther || before.filter(MovedTableStatus::mayMissRows).isPresent()) {
             TriggerRepair.record(connection, tables, table.qualified());
         }
         return id;

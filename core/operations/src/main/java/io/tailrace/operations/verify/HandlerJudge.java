@@ -134,6 +134,14 @@ final class HandlerJudge {
                                         .formatted(channel),
                                 true),
                         subject.time());
+            case DOUBTFUL ->
+                Outcome.unknown(
+                        channel,
+                        new Gap(
+                                "%1$s passed the event between the removal of a pattern and the return of a part of it, and did not go back. If it should handle the event, run: tailrace reconcile --subscription %1$s --since <time>"
+                                        .formatted(channel),
+                                true),
+                        subject.time());
             case OWED ->
                 Outcome.wrong(
                         Finding.of(

@@ -30,6 +30,11 @@ final class SubscriptionHistory {
         DEFERRED,
         /** The event is older than the subscription, or than its pattern. */
         PREDATES,
+        /**
+         * A wider pattern took the event and was removed, but the partition's offset has no mark of its reader. Either
+         * the mark was lost, or that pattern never applied to this partition.
+         */
+        DOUBTFUL,
         /** The executor that started last does not have the pattern, although this configuration does. */
         DISPUTED
     }
@@ -130,8 +135,13 @@ final class SubscriptionHistory {
         if (!matches(latest, copy)) {
             return Duty.DISPUTED;
         }
-        if (!hadBegun(copy) || !hadPattern(copy)) {
+        if (!hadBegun(copy)) {
             return Duty.PREDATES;
+        }
+        if (!hadPattern(copy)) {
+            return addedAt(copy).filter(added -> hadFormerStart(copy, added)).isPresent()
+                    ? Duty.DOUBTFUL
+                    : Duty.PREDATES;
         }
         String reader = readers.getOrDefault(new TopicPartition(copy.topic(), copy.partition()), "");
         return matches(patternsByDigest.getOrDefault(reader, latest), copy) ? Duty.OWED : Duty.DEFERRED;
@@ -147,13 +157,17 @@ final class SubscriptionHistory {
                 || begunByTopic.getOrDefault(redeliveryTopic, Long.MAX_VALUE) <= copy.time();
     }
 
-    /** Executors up to release 0.2.0 do not record when a pattern began, so their starts must tell. */
-    private boolean hadPattern(Fact copy) {
-        Optional<Long> since = subscription.events().stream()
+    private Optional<Long> addedAt(Fact copy) {
+        return subscription.events().stream()
                 .filter(pattern -> sinceByPattern.containsKey(pattern) && matches(List.of(pattern), copy))
                 .map(pattern -> sinceByPattern.getOrDefault(pattern, 0L))
                 .min(Comparator.naturalOrder());
-        return since.map(time -> time <= copy.time() || hadFormerPattern(copy, time))
+    }
+
+    /** Executors up to release 0.2.0 do not record when a pattern began, so their starts must tell. */
+    private boolean hadPattern(Fact copy) {
+        return addedAt(copy)
+                .map(time -> time <= copy.time() || hadFormerPattern(copy, time))
                 .orElseGet(() -> starts.stream().allMatch(start -> matches(start.patterns(), copy))
                         || starts.stream()
                                 .anyMatch(start -> start.time() <= copy.time() && matches(start.patterns(), copy)));
@@ -161,19 +175,22 @@ final class SubscriptionHistory {
 
     /**
      * Whether a pattern such as {@code crm.*} took the event, and was removed recently enough for the executor that added
-     * {@code crm.lead} to go back. The offset says so exactly. If it has lost that, the starts must tell.
+     * {@code crm.lead} to go back, according to the offset.
      */
     private boolean hadFormerPattern(Fact copy, long added) {
-        long oldest = retention.oldestDeduplicated(Instant.ofEpochMilli(added)).toEpochMilli();
+        long oldest = oldestReturn(added);
         return formerReaders.getOrDefault(new TopicPartition(copy.topic(), copy.partition()), List.of()).stream()
-                        .anyMatch(reader -> reader.offset() <= copy.offset()
-                                && reader.time() >= oldest
-                                && matches(patternsByDigest.getOrDefault(reader.digest(), List.of()), copy))
-                || hadFormerStart(copy, oldest);
+                .anyMatch(reader -> reader.offset() <= copy.offset()
+                        && reader.time() >= oldest
+                        && matches(patternsByDigest.getOrDefault(reader.digest(), List.of()), copy));
+    }
+
+    private long oldestReturn(long added) {
+        return retention.oldestDeduplicated(Instant.ofEpochMilli(added)).toEpochMilli();
     }
 
     /** Compaction can hide when a pattern was removed, but that was after its last start. */
-    private boolean hadFormerStart(Fact copy, long oldest) {
+    private boolean hadFormerStart(Fact copy, long added) {
         long lastStart = starts.stream()
                 .filter(start -> start.time() <= copy.time() && matches(start.patterns(), copy))
                 .mapToLong(Start::time)
@@ -183,7 +200,7 @@ final class SubscriptionHistory {
         boolean hadTopic = begun <= copy.time()
                 && starts.stream().noneMatch(start -> start.time() > lastStart && start.time() <= begun);
         // Executors that record no pattern's start leave no position to go back to.
-        return lastStart >= oldest
+        return lastStart >= oldestReturn(added)
                 && hadTopic
                 && sinceByPattern.entrySet().stream()
                         .anyMatch(each -> each.getValue() <= copy.time() && matches(List.of(each.getKey()), copy));

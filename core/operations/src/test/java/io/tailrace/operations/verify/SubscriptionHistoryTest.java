@@ -57,10 +57,10 @@ class SubscriptionHistoryTest {
     }
 
     @Test
-    void owesEventsOfRemovedWiderPatternInTopicThatItRead() {
+    void doubtsEventsOfRemovedWiderPatternThatLeftNoMark() {
         removeWiderPatternAndAddOwnAt(300);
 
-        assertThat(history.dutyFor(copy("stock.counted", 250))).isEqualTo(Duty.OWED);
+        assertThat(history.dutyFor(copy("stock.counted", 250))).isEqualTo(Duty.DOUBTFUL);
         assertThat(history.dutyFor(copy("stock.counted", 50))).isEqualTo(Duty.PREDATES);
 
         history.add("begun/group/topic", "begun", 210);

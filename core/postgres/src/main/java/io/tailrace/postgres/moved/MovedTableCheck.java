@@ -153,14 +153,17 @@ public final class MovedTableCheck {
         String table = row.getString("name");
         String carrier = row.getString("carrier");
         String subject = row.getString("subject");
+        Optional<Fault> fault = Optional.ofNullable(row.getString("fault")).map(Fault::valueOf);
+        // The columns are tested last, so these two hide no other fault.
+        boolean triggerWorks = fault.map(each -> each == Fault.COLUMN_MISSING || each == Fault.COLUMN_CHANGED)
+                .orElse(carrier != null);
         return new MovedTableStatus(
                 table,
                 row.getString("slot"),
                 Optional.ofNullable(carrier),
                 List.of((String[]) row.getArray("ids").getArray()),
                 Optional.ofNullable(row.getString("current_id")),
-                Optional.ofNullable(row.getString("fault"))
-                        .map(fault -> "moved table " + table + " "
-                                + Fault.valueOf(fault).text.formatted(table, carrier, subject)));
+                fault.map(each -> "moved table " + table + " " + each.text.formatted(table, carrier, subject)),
+                !triggerWorks);
     }
 }

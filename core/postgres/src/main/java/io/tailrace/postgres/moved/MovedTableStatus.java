@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param definitions the ids of its stored definitions
  * @param currentDefinition the one that was last in use; empty if that cannot be told any more
  * @param problem why its rows are not published, or may not have been, and the command that mends it
+ * @param mayMissRows whether it is retired, or has a problem that lets an INSERT succeed without a copy in the outbox
  */
 public record MovedTableStatus(
         String table,
@@ -19,4 +20,5 @@ public record MovedTableStatus(
         Optional<String> carrier,
         List<String> definitions,
         Optional<String> currentDefinition,
-        Optional<String> problem) {}
+        Optional<String> problem,
+        boolean mayMissRows) {}

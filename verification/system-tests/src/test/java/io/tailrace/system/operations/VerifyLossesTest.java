@@ -279,12 +279,15 @@ class VerifyLossesTest {
                 assertThat(pipeline.report(Instant.now(), Duration.ZERO).gaps()).isEmpty();
                 assertThat(pipeline.parts.run("verify --accept missing")).contains("Clean", "an operator has accepted");
             }
+            pipeline.parts.run("db retire events");
+            pipeline.parts.run("db attach events");
+            assertThat(pipeline.report().gaps()).hasSize(1);
         }
     }
 
     @Test
     @Tag("ci")
-    void namesSkippedEventsOfPatternThatCameBackNarrower(Stack stack) throws SQLException {
+    void isNotCleanIfPatternCameBackNarrowerAndEventsStaySkipped(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
@@ -293,7 +296,7 @@ class VerifyLossesTest {
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
             restartWith(pipeline, "sales.paid");
             pipeline.app.insertEvent("sales.lead", "order-1", 2);
-            UUID skipped = pipeline.app.insertEvent(SOLD, "order-1", 3);
+            pipeline.app.insertEvent(SOLD, "order-1", 3);
             pipeline.app.insertEvent("sales.paid", "order-1", 4);
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 2L));
 
@@ -304,7 +307,10 @@ class VerifyLossesTest {
             pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
             restartWith(pipeline, "sales.paid", "sales.lead", SOLD);
 
-            pipeline.mend(pipeline.expectWrong("missing billing", List.of(skipped)));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() ->
+                            assertThat(pipeline.parts.run("verify", 3)).contains("1 row: billing passed the event"));
+            pipeline.parts.run("reconcile --subscription billing --since 1h");
             await().atMost(TIMEOUT).until(() -> pipeline.app.effects().size() == 4);
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 4L));
         }
