@@ -1,5 +1,6 @@
 package io.tailrace.executor;
 
+import io.tailrace.executor.queue.WorkerCounts;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.BackgroundTasks;
@@ -70,13 +71,13 @@ final class ChannelWorkers implements AutoCloseable {
     private final TailraceConfig config;
     private final String name;
     final ExecutorMetrics metrics;
-    private final KeyedWorkerPool queues;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
     private final BackgroundLoop refreshLoop;
     private final CountDownLatch firstRefresh = new CountDownLatch(1);
     private volatile Health sourceHealth = new Health(State.STARTING, "");
     private volatile @Nullable RowSource source;
+    private volatile @Nullable KeyedWorkerPool workerPool;
     private volatile @Nullable WorkerContext context;
     private volatile @Nullable ExecutorConsumer startedConsumer;
 
@@ -85,7 +86,6 @@ final class ChannelWorkers implements AutoCloseable {
         this.name = name;
         this.metrics = new ExecutorMetrics(
                 registry, config.source().name(), name, config.executor().workers());
-        this.queues = new KeyedWorkerPool(config.executor().workers());
         this.refreshLoop = BackgroundLoop.paced(
                 "tailrace-executor-topics-" + name, ExecutorConsumer.BACKOFF, this::refresh, this::failUnexpectedly);
     }
@@ -106,7 +106,9 @@ final class ChannelWorkers implements AutoCloseable {
         closeOnStop(BackgroundTasks.start(
                 "executor-announcer", Duration.ZERO, RECORD_DEAD_LETTERS_INTERVAL, replies::recordDeadLetters));
         closeOnStop(watchdog);
-        closeOnStop(queues);
+        WorkerCounts workers = WorkerCounts.of(config.executor().workers(), registered.transactions().isPresent());
+        KeyedWorkerPool queues = closeOnStop(new KeyedWorkerPool(workers, handlers::isExternal));
+        workerPool = queues;
         DatabaseMonitor database =
                 closeOnStop(new DatabaseMonitor(config.source().name(), pool, channel.table(), queues, metrics));
         PauseManager pauses = closeOnStop(new PauseManager(config, name, pool, handlers::hasHandler, metrics));
@@ -117,12 +119,13 @@ final class ChannelWorkers implements AutoCloseable {
         WorkerContext shared =
                 new WorkerContext(channel, pool, peers, payloads, scrubber, database, pauses, replies, log, metrics);
         context = shared;
-        metrics.registerBusyWorkers(queues::busyWorkers);
+        // Autoscalers divide this by the configured number, and must not take hanging receivers for a manifold load.
+        metrics.registerBusyWorkers(() -> Math.min(queues.busyWorkers(), config.executor().workers()), queues::busyExternalWorkers);
         metrics.registerConsuming(this::isConsuming);
         metrics.registerStuckHandlers(watchdog::stuckCount);
         database.start();
         pauses.start();
-        RowWorker worker = new RowWorker(shared, watchdog);
+        RowWorker worker = new RowWorker(shared, watchdog, workers);
         queues.start(worker::run, worker::onDropped);
     }
 
@@ -191,7 +194,7 @@ final class ChannelWorkers implements AutoCloseable {
     /** Joins the consumer group. Does nothing if the channel has joined or is closed. */
     synchronized void consume(ConsumerSpec consumerSpec) {
         if (startedConsumer == null && !refreshLoop.isStopped()) {
-            ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(config, consumerSpec, queues, metrics));
+            ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(config, consumerSpec, Objects.requireNonNull(workerPool), metrics));
             consumer.start();
             startedConsumer = consumer;
         }
@@ -251,8 +254,7 @@ final class ChannelWorkers implements AutoCloseable {
             refreshLoop.stop();
         }
         firstRefresh.countDown();
-        queues.stop();
-        drain();
+        Optional.ofNullable(workerPool).ifPresent(this::drain);
         WorkerContext shared = context;
         if (shared != null) {
             // Before the consumer closes, so that its last offset commit covers the acknowledged replies.
@@ -271,7 +273,8 @@ final class ChannelWorkers implements AutoCloseable {
     }
 
     /** A handler that outlasts the stop timeout is interrupted and rolled back. That uses no attempt. */
-    private void drain() {
+    private void drain(KeyedWorkerPool queues) {
+        queues.stop();
         try {
             if (!queues.awaitIdle(config.executor().stopTimeout())) {
                 LOG.info(

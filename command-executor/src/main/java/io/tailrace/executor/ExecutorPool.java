@@ -1,5 +1,6 @@
 package io.tailrace.executor;
 
+import io.tailrace.executor.queue.WorkerCounts;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.SQLExceptionOverride;
@@ -11,7 +12,7 @@ import io.tailrace.postgres.Sessions;
 import java.sql.SQLException;
 import java.time.Duration;
 
-/** Configures the executor's JDBC connection pool: one connection per worker, plus a few for background tasks. */
+/** Configures the executor's JDBC connection pool: the workers' connections, plus a few for background tasks. They open on demand. */
 final class ExecutorPool {
 
     /** After this wait a worker treats the database as down. */
@@ -30,7 +31,7 @@ final class ExecutorPool {
         pool.setDataSource(Sessions.of(source, SessionPurpose.WORKER)
                 .socketTimeout(transactionLimit.plus(SOCKET_TIMEOUT_MARGIN))
                 .dataSource());
-        pool.setMaximumPoolSize(config.executor().workers() + 4);
+        pool.setMaximumPoolSize(WorkerCounts.of(config.executor().workers(), false).connections() + 4);
         pool.setMinimumIdle(1);
         pool.setAutoCommit(false);
         pool.setConnectionTimeout(BORROW_TIMEOUT.toMillis());

@@ -30,6 +30,10 @@ public record ClaimRequest(
         return new ClaimRequest(id, source, orderingKey, place, newRevision, xid, rejected, event);
     }
 
+    public ClaimRequest withPlace(Place newPlace) {
+        return new ClaimRequest(id, source, orderingKey, newPlace, revision, xid, rejected, event);
+    }
+
     public EventContent requireEvent() {
         return Objects.requireNonNull(event, () -> "bug in the executor: command " + id + " is used as an event");
     }

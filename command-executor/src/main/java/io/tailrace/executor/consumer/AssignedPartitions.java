@@ -131,9 +131,7 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
     private void activate(TopicPartition partition, OffsetMetadata metadata) {
         PartitionAssignment assignment = new PartitionAssignment(
                 partition, new OffsetTracker(metadata, QueueMemoryBudget.PROCESS_WIDE::bytesPerPartition));
-        if (active.put(partition, assignment) == null) {
-            QueueMemoryBudget.PROCESS_WIDE.adjustPartitionCount(1);
-        }
+        Optional.ofNullable(active.put(partition, assignment)).ifPresent(QueueMemoryBudget.PROCESS_WIDE::remove);
         pending.remove(partition);
         if (metadata.owned()) {
             LOG.warn(
@@ -219,13 +217,12 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
 
     /** Drops the queued rows of these partitions and returns their final offsets. */
     private Map<TopicPartition, OffsetAndMetadata> deactivate(Collection<TopicPartition> partitions) {
-        queues.revoke(
-                partitions.stream().flatMap(each -> findActive(each).stream()).toList());
+        List<PartitionAssignment> revoked = partitions.stream().flatMap(each -> findActive(each).stream()).toList();
+        queues.revoke(revoked);
+        revoked.forEach(QueueMemoryBudget.PROCESS_WIDE::remove);
         Map<TopicPartition, OffsetAndMetadata> changed = changedOffsets(partitions, false);
         pending.removeAll(partitions);
-        int before = active.size();
         active.keySet().removeAll(partitions);
-        QueueMemoryBudget.PROCESS_WIDE.adjustPartitionCount(active.size() - before);
         committed.keySet().removeAll(partitions);
         metrics.setAssignedPartitions(active.size());
         return changed;

@@ -20,7 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decodes the Kafka records of one source's due commands. Consumer thread only. */
+/** Decodes the Kafka records of one source's due commands. Only the consumer thread calls {@link #accepts}. */
 final class DueCommandDecoder implements DueRecordDecoder {
 
     /** Transaction ids have 32 bits in the WAL. */

@@ -14,6 +14,7 @@ public interface DueRecordDecoder {
     /** Whether the record is meant for this consumer. Other records are skipped without decoding. */
     boolean accepts(ConsumerRecord<byte[], byte[]> record);
 
+    /** Thread-safe. */
     DueRecord decode(ConsumerRecord<byte[], byte[]> record) throws MalformedRecordException;
 
     /** Thrown if a required header is missing or invalid. */

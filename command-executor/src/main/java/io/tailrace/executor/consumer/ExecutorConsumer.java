@@ -1,5 +1,6 @@
 package io.tailrace.executor.consumer;
 
+import io.tailrace.executor.queue.QueueMemoryBudget;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
@@ -87,6 +88,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     private final KeyedWorkerPool queues;
     private final ExecutorMetrics metrics;
     private final ConsumerSpec spec;
+    private final RecordIntake intake;
 
     private final ConsumerHealth state = new ConsumerHealth();
     private final BackgroundLoop loop =
@@ -106,6 +108,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         this.spec = spec;
         this.queues = queues;
         this.metrics = metrics;
+        this.intake = new RecordIntake(spec.decoder(), queues, metrics);
         Duration threeMissed = heartbeatInterval(config).multipliedBy(3);
         // A member sends no heartbeats while it joins, and brokers delay a new group by 3 s for each wave of members.
         Duration joining = Collections.min(List.of(sessionTimeout(config), KafkaTimeouts.SESSION));
@@ -264,7 +267,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         commitRequestedOffsets(consumer);
         partitions.activate();
         for (TopicPartition partition : records.partitions()) {
-            enqueue(partitions.get(partition), records.records(partition));
+            intake.enqueue(partitions.get(partition), records.records(partition), () -> consumer.currentLag(partition).orElse(0));
         }
         partitions.advanceTo(ConsumerPositions.known(consumer));
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
@@ -315,32 +318,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         }
     }
 
-    private void enqueue(PartitionAssignment assignment, List<ConsumerRecord<byte[], byte[]>> records) {
-        List<DueRecord> due = new ArrayList<>(records.size());
-        assignment.recordPoll(records.get(0).offset());
-        for (ConsumerRecord<byte[], byte[]> record : records) {
-            if (!spec.decoder().accepts(record)) {
-                assignment.offsetTracker().skip(record.offset());
-                continue;
-            }
-            try {
-                DueRecord row = spec.decoder().decode(record);
-                if (assignment.offsetTracker().offer(row.offset(), row.queueKey(), row.heapBytes())) {
-                    due.add(row);
-                }
-            } catch (DueRecordDecoder.MalformedRecordException error) {
-                if (assignment.offsetTracker().skip(record.offset())) {
-                    LOG.error(
-                            "Skipping malformed record {}@{} (Kafka partition@offset); no handler runs for it: {}",
-                            assignment.partition(),
-                            record.offset(),
-                            error.getMessage());
-                    metrics.recordUnreadable();
-                }
-            }
-        }
-        queues.submit(assignment, due);
-    }
+    
 
     /** Pauses full partitions, or all partitions while the database is down, and resumes those that have room. */
     private void applyBackpressure(KafkaConsumer<byte[], byte[]> consumer, AssignedPartitions partitions) {
@@ -350,12 +328,12 @@ public final class ExecutorConsumer implements AutoCloseable {
         List<TopicPartition> toResume = new ArrayList<>();
         int unsettled = 0;
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
-            OffsetTracker offsetTracker = assignment.offsetTracker();
-            unsettled += offsetTracker.unsettledCount();
+            unsettled += assignment.offsetTracker().unsettledCount();
+            boolean mayRead = QueueMemoryBudget.PROCESS_WIDE.update(assignment) && !workersPaused;
             boolean isPaused = paused.contains(assignment.partition());
-            if (!isPaused && (workersPaused || offsetTracker.isFull())) {
+            if (!isPaused && !mayRead) {
                 toPause.add(assignment.partition());
-            } else if (isPaused && !workersPaused && offsetTracker.hasRoom()) {
+            } else if (isPaused && mayRead) {
                 toResume.add(assignment.partition());
             }
         }

@@ -135,7 +135,7 @@ final class StartOffsets {
         // Older events would be handled twice. This also keeps the offset within the topic's retention.
         long start = Math.max(skippedFrom, offsetAt(consumer, partition, patterns.oldestDeduplicated()));
         OffsetMetadata progress = OffsetMetadata.parse(committed.offset(), committed.metadata());
-        if (start >= progress.readUpTo()) {
+        if (start >= progress.knownUpTo()) {
             return committed;
         }
         start = Math.min(start, committed.offset());

@@ -94,8 +94,9 @@ public final class ExecutorMetrics extends HandlerMetrics {
         List.of("handler.missing", "unreadable", "client.restarts").forEach(name -> count(name, 0));
     }
 
-    public void registerBusyWorkers(Supplier<Number> busy) {
-        gauge("running", "Busy workers", busy, null);
+    public void registerBusyWorkers(Supplier<Number> busy, Supplier<Number> external) {
+        gauge("running", "Busy workers, up to the configured number", busy, null);
+        gauge("running.external", "External handlers that are running", external, null);
     }
 
     public void registerConsuming(BooleanSupplier isConsuming) {

@@ -4,8 +4,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Counts consecutive "unavailable" results of one command or event name and decides when to pause it. A success resets
- * the count. An ordinary failure does not, because a dependency that is down may also cause timeouts. Thread-safe.
+ * Counts consecutive timeouts and "unavailable" results of one command or event name and decides when to pause it. A
+ * success resets the count. An ordinary failure does not, because a dependency that is down may cause those too.
+ * Thread-safe.
  */
 final class CircuitBreaker {
 
@@ -22,7 +23,7 @@ final class CircuitBreaker {
     /**
      * Counts one "unavailable" result.
      *
-     * @param key the row's ordering key, or its id if it has none
+     * @param key what may itself be at fault, such as the row's ordering key
      * @return whether the breaker opens, which also resets the count
      */
     synchronized boolean recordUnavailable(String key) {

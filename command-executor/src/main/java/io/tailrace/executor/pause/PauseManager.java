@@ -60,7 +60,7 @@ public final class PauseManager implements AutoCloseable {
     private static final Duration MAX_PROBE_DELAY = Duration.ofMinutes(5);
 
     /** The delay after a probe's ordinary failure, which does not show whether the dependency is available. */
-    private static final Duration FAILED_PROBE_DELAY = Duration.ofSeconds(10);
+    public static final Duration FAILED_PROBE_DELAY = Duration.ofSeconds(10);
 
     /** A probe is abandoned if it has no result this long after the handler timeout. */
     private static final Duration PROBE_LEASE_MARGIN = Duration.ofSeconds(60);
@@ -166,11 +166,10 @@ public final class PauseManager implements AutoCloseable {
                 : name + " is switched off" + (off.isBlank() ? "" : ": " + off);
     }
 
-    /** A handler reported an unavailable dependency. */
-    public void onUnavailable(Claim claim, String reason, Duration retryAfter, boolean probe) {
+    /** A handler timed out or reported an unavailable dependency. See {@link CircuitBreaker} for {@code key}. */
+    public void onUnavailable(Claim claim, String key, String reason, Duration retryAfter, boolean probe) {
         recordPossibleProbe(claim, probe, false);
         String name = claim.name();
-        String key = Objects.requireNonNullElseGet(claim.requireRow().orderingKey(), claim.id()::toString);
         Duration probeDelay = clampProbeDelay(retryAfter);
         if (probe) {
             enqueue(connection -> table.postponeProbe(connection, name, probeDelay));

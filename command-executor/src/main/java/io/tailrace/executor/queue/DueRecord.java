@@ -1,5 +1,6 @@
 package io.tailrace.executor.queue;
 
+import io.tailrace.contract.record.Place;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -24,7 +25,7 @@ public record DueRecord(
         @Nullable Bytes value,
         Headers headers,
         boolean isFromLane,
-        ClaimRequest row) {
+        ClaimRequest row) implements QueuedRecord {
 
     /** Estimated heap overhead of a record with about twenty short headers. */
     private static final int OVERHEAD_BYTES = 2048;
@@ -34,12 +35,27 @@ public record DueRecord(
         return headers.text(HeaderName.CE_TYPE).orElse("");
     }
 
-    /** Equal for rows that must run in order: the ordering key, or the offset for an unkeyed row. A consumer reads one source. */
+    /** Returns a copy whose row has another place. */
+    public DueRecord at(Place place) {
+        return new DueRecord(partition, offset, key, value, headers, isFromLane, row.withPlace(place));
+    }
+
+    @Override
+    public Flow flow() {
+        return new Flow(name(), headers.text(HeaderName.CE_TENANTID).orElse(null));
+    }
+
+    @Override
+    public DueRecord unpack() {
+        return this;
+    }
+
+    @Override
     public Object queueKey() {
         return Objects.requireNonNullElse(row.orderingKey(), offset);
     }
 
-    /** Estimates the heap size of this record while it is queued. */
+    @Override
     public long heapBytes() {
         long bytes = (long) OVERHEAD_BYTES + key.length() + (value == null ? 0 : value.length());
         for (Headers.Entry header : headers.entries()) {

@@ -18,13 +18,13 @@ public final class KeyQueue {
 
     final Id id;
     private final KeyedWorkerPool owner;
-    private final ArrayDeque<RowTask> tasks = new ArrayDeque<>();
+    private final ArrayDeque<RowTask> tasks = new ArrayDeque<>(1);
     private volatile @Nullable RowTask current;
 
     /** Further queues that the worker of this queue has taken. */
-    final List<KeyQueue> borrowed = new ArrayList<>();
+    List<KeyQueue> borrowed = List.of();
 
-    /** Identifies a queue by partition assignment and {@link DueRecord#queueKey}. */
+    /** Identifies a queue by partition assignment and {@link QueuedRecord#queueKey}. */
     record Id(PartitionAssignment assignment, Object queueKey) {}
 
     KeyQueue(Id id, KeyedWorkerPool owner) {
@@ -34,6 +34,11 @@ public final class KeyQueue {
 
     boolean isEmpty() {
         return tasks.isEmpty();
+    }
+
+    /** The flow of the first row. */
+    Flow flow() {
+        return tasks.getFirst().flow();
     }
 
     void putLast(RowTask task) {
@@ -60,6 +65,7 @@ public final class KeyQueue {
 
     /** Removes the finished rows and marks the queue as no longer taken. */
     void release() {
+        tasks.forEach(RowTask::repack);
         tasks.removeIf(task -> task.finished);
         current = null;
     }

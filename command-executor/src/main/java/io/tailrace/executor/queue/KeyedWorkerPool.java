@@ -1,32 +1,37 @@
 package io.tailrace.executor.queue;
 
-import io.tailrace.contract.Daemons;
-import io.tailrace.contract.Deadline;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.Collection;
-import java.util.Deque;
-import java.util.HashMap;
-import java.util.Iterator;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import io.tailrace.contract.Daemons;
+import java.time.Duration;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.Future;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import io.tailrace.executor.queue.ReadyKeys.Turn;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 
 /**
  * A worker pool that runs the rows of one ordering key in order, and different keys in parallel.
  *
- * <p>There is a queue per partition and key, and one for each unkeyed row. One worker at a time has a queue. Queues of
- * partitions whose previous owner crashed run one at a time, so that another crash can be attributed to a single row.
- * Thread-safe: a single lock guards all state and is never held while a row runs.
+ * <p>There is a queue per partition and key, and one for each unkeyed row. One worker at a time has a queue, and the
+ * {@link Scheduler} decides which is next. Threads start on demand. Thread-safe: a single lock guards all state and is
+ * never held while a row runs.
  */
 public final class KeyedWorkerPool implements AutoCloseable {
 
@@ -35,39 +40,50 @@ public final class KeyedWorkerPool implements AutoCloseable {
     /** Long enough that a recurring bug does not flood the log. */
     private static final Duration ERROR_BACKOFF = Duration.ofSeconds(1);
 
-    /** A row that crashes the process does so quickly. The limit keeps a slow row from stalling its partition. */
+    /** Counts from the arrival of a flow's first row, so that the waits of several partitions do not add up. */
     private static final Duration ISOLATION_TIMEOUT = Duration.ofSeconds(10);
 
-    /**
-     * More than a partition has queued at a time. A crash rolls back a whole shared transaction, so isolation would never
-     * reach a row at its end that causes the crash.
-     */
-    private static final int UNSHARED_AFTER_CRASH = 2_000;
+    /** While keys wait, the scheduler is asked this often whether a run has become slow. */
+    private static final Duration RECHECK_INTERVAL = ReadyKeys.SLOW_RUN.dividedBy(2);
 
     private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
-    private final Deque<KeyQueue> ready = new ArrayDeque<>();
-    private final Deque<KeyQueue> readySuspects = new ArrayDeque<>();
-    private final List<Thread> workers = new ArrayList<>();
+    private final Scheduler scheduler;
+    private final ExecutorService threads = Executors.newCachedThreadPool(workerThreads());
     private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-timer", 1);
     private final Duration isolationTimeout;
+
+    
+
+    private final Map<Scope, Future<?>> suspensions = new HashMap<>();
     private @Nullable Function<KeyQueue, Duration> processor;
     private Consumer<List<RowTask>> onDropped = tasks -> {};
-    private @Nullable KeyQueue runningSuspect;
-    private @Nullable PartitionAssignment lastSuspected;
-    private int running;
+    private boolean isRecheckDue;
     private boolean paused;
     private boolean stopped;
 
-    /** Accepts rows at once, but runs none until {@link #start}. */
-    public KeyedWorkerPool(int workerCount) {
-        this(workerCount, ISOLATION_TIMEOUT);
+    /**
+     * Accepts rows at once, but runs none until {@link #start}.
+     *
+     * @param isExternal tests whether a name has an external handler
+     */
+    public KeyedWorkerPool(WorkerCounts workers, Predicate<String> isExternal) {
+        this(workers, isExternal, ISOLATION_TIMEOUT);
     }
 
-    KeyedWorkerPool(int workerCount, Duration isolationTimeout) {
+    KeyedWorkerPool(WorkerCounts workers, Predicate<String> isExternal, Duration isolationTimeout) {
+        this.scheduler = new Scheduler(workers, isExternal);
         this.isolationTimeout = isolationTimeout;
-        for (int i = 1; i <= workerCount; i++) {
-            workers.add(Daemons.thread("tailrace-executor-worker-" + i, this::runWorker));
-        }
+    }
+
+    /** One worker may start another, which must not inherit what a handler has left on its thread, such as a tenant. */
+    private static ThreadFactory workerThreads() {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        AtomicInteger count = new AtomicInteger();
+        return task -> {
+            Thread thread = Daemons.threadWithoutLocals("tailrace-executor-worker-" + count.incrementAndGet(), task);
+            thread.setContextClassLoader(loader);
+            return thread;
+        };
     }
 
     /**
@@ -77,31 +93,55 @@ public final class KeyedWorkerPool implements AutoCloseable {
      *     again. An exception indicates a bug; the head is then retried after a delay
      * @param onDropped cleans up tasks with an attachment on revocation or shutdown, while no worker has them
      */
-    public void start(Function<KeyQueue, Duration> processor, Consumer<List<RowTask>> onDropped) {
+    public synchronized void start(Function<KeyQueue, Duration> processor, Consumer<List<RowTask>> onDropped) {
         this.processor = processor;
         this.onDropped = onDropped;
-        workers.forEach(Thread::start);
+        dispatch();
     }
 
     /** Queues records of one partition, in order. */
-    public synchronized void submit(PartitionAssignment assignment, Collection<DueRecord> records) {
-        if (!isActive(assignment)) {
+    public synchronized void submit(PartitionAssignment assignment, Collection<? extends QueuedRecord> records) {
+        if (!isActive(assignment) || records.isEmpty()) {
             return;
         }
-        for (DueRecord record : records) {
+        Set<Flow> suspected = new HashSet<>();
+        for (QueuedRecord record : records) {
             RowTask task = new RowTask(record, assignment, this);
-            if (assignment.unsharedRows > 0) {
-                assignment.unsharedRows--;
-                task.runAlone();
+            if (scheduler.beginsTimeLimit(task)) {
+                suspected.add(task.flow());
             }
-            queueOf(task).putLast(task);
+            put(task, KeyQueue::putLast);
         }
-        notify();
+        if (!suspected.isEmpty()) {
+            later(isolationTimeout, () -> scheduler.endIsolation(assignment, suspected));
+        }
+        dispatch();
+    }
+
+    synchronized void resubmit(RowTask task) {
+        if (isActive(task.assignment())) {
+            // Use a new task: the old one may not have been removed from the queue yet.
+            put(task.copy(), KeyQueue::putFirst);
+            dispatch();
+        }
+    }
+
+    private void put(RowTask task, BiConsumer<KeyQueue, RowTask> position) {
+        KeyQueue queue =
+                queues.computeIfAbsent(new KeyQueue.Id(task.assignment(), task.queueKey()), id -> new KeyQueue(id, this));
+        boolean isNew = queue.isEmpty();
+        position.accept(queue, task);
+        if (isNew) {
+            scheduler.add(queue);
+        }
     }
 
     /** Drops the queued rows of these partitions. Running rows finish, but their offsets are not committed. */
     public void revoke(Collection<PartitionAssignment> assignments) {
-        dropQueues(() -> assignments.forEach(PartitionAssignment::revoke));
+        dropQueues(() -> assignments.forEach(assignment -> {
+            assignment.revoke();
+            scheduler.onRevoked(assignment);
+        }));
     }
 
     /** Drops the queues that the change deactivates, and cleans up their tasks outside the lock. */
@@ -115,9 +155,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
                     .flatMap(KeyQueue::tasksWithAttachment)
                     .toList();
             queues.values().removeIf(isDropped);
-            ready.removeIf(isDropped);
-            readySuspects.removeIf(isDropped);
-            notifyAll();
+            scheduler.remove(isDropped);
         }
         notifyDropped(dropped);
     }
@@ -135,34 +173,40 @@ public final class KeyedWorkerPool implements AutoCloseable {
         }
     }
 
-    /**
-     * Runs the first rows of a partition, one per worker thread, in isolation: any of them may have crashed the
-     * previous owner. Call before submitting its records.
-     */
+    /** Treats the partition's first rows as {@linkplain CrashIsolation suspects}. Call before submitting its records. */
     public synchronized void startIsolation(PartitionAssignment assignment) {
-        assignment.suspects = workers.size();
-        assignment.unsharedRows = UNSHARED_AFTER_CRASH;
-    }
-
-    /** Clears all suspects of a partition, including a running one, so that other partitions do not wait for it. */
-    private synchronized void endIsolation(PartitionAssignment assignment) {
-        assignment.suspects = 0;
-        if (runningSuspect != null && runningSuspect.assignment() == assignment) {
-            runningSuspect = null;
+        scheduler.beginIsolation(assignment);
         }
-        readySuspects.stream().filter(each -> each.assignment() == assignment).forEach(ready::add);
-        readySuspects.removeIf(each -> each.assignment() == assignment);
-        notify();
+
+    /**
+     * Starts no row of the scope until the time has passed or it is {@linkplain #resume(Scope) resumed}. Replaces an
+     * earlier suspension. A key whose worker returns without a delay, and with its head unfinished, keeps its place.
+     */
+    public synchronized void suspend(Scope scope, Duration time) {
+        scheduler.setSuspended(scope, true);
+        cancel(suspensions.put(scope, timer.schedule(() -> resume(scope), time.toNanos(), TimeUnit.NANOSECONDS)));
     }
 
-    /** Starts no more rows until {@link #resume}. Used while the database is down. */
+    private static void cancel(@Nullable Future<?> timeout) {
+        if (timeout != null) {
+            timeout.cancel(false);
+        }
+    }
+
+    /** Starts no more rows until {@link #resume()}. Used while the database is down. */
     public synchronized void pause() {
         paused = true;
     }
 
     public synchronized void resume() {
         paused = false;
-        notify();
+        dispatch();
+    }
+
+    public synchronized void resume(Scope scope) {
+        cancel(suspensions.remove(scope));
+        scheduler.setSuspended(scope, false);
+        dispatch();
     }
 
     public synchronized boolean isPaused() {
@@ -170,45 +214,28 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     public synchronized int busyWorkers() {
-        return running;
+        return scheduler.running();
+    }
+
+    public synchronized int busyExternalWorkers() {
+        return scheduler.runningExternal();
     }
 
     /** Drops all queued rows without settling their offsets. Does not wait for running rows. */
     public void stop() {
         dropQueues(() -> stopped = true);
+        threads.shutdown();
     }
 
     /** Waits for the workers to exit after {@link #stop}. Returns false if rows are still running at the timeout. */
     public boolean awaitIdle(Duration timeout) throws InterruptedException {
-        Deadline deadline = Deadline.after(timeout);
-        for (Thread worker : workers) {
-            TimeUnit.NANOSECONDS.timedJoin(worker, deadline.remainingNanos());
-        }
-        return busyWorkers() == 0;
+        return threads.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS) || busyWorkers() == 0;
     }
 
     @Override
     public void close() {
         stop();
         timer.shutdownNow();
-    }
-
-    synchronized void resubmit(RowTask task) {
-        if (isActive(task.assignment())) {
-            // Use a new task: the old one may not have been removed from the queue yet.
-            queueOf(task).putFirst(new RowTask(task.record(), task.assignment(), this));
-            notify();
-        }
-    }
-
-    /** A new queue is ready at once, so the caller must add a task before it releases the lock. */
-    private KeyQueue queueOf(RowTask task) {
-        return queues.computeIfAbsent(
-                new KeyQueue.Id(task.assignment(), task.record().queueKey()), id -> {
-                    KeyQueue queue = new KeyQueue(id, this);
-                    addReady(queue);
-                    return queue;
-                });
     }
 
     synchronized boolean canContinue(PartitionAssignment assignment) {
@@ -218,135 +245,123 @@ public final class KeyedWorkerPool implements AutoCloseable {
     /** See {@link KeyQueue#collect}. */
     synchronized List<RowTask> collect(KeyQueue own, int limit, Predicate<RowTask> eligible) {
         List<RowTask> tasks = new ArrayList<>(own.leading(limit, eligible));
-        int spare = Math.min(limit, ready.size() - (workers.size() - running));
-        Iterator<KeyQueue> others = ready.iterator();
-        for (int i = 0; i < spare && !tasks.isEmpty() && tasks.size() < limit; i++) {
-            KeyQueue queue = others.next();
-            if (tasks.addAll(queue.leading(limit - tasks.size(), eligible))) {
-                others.remove();
-                queue.acquire();
-                own.borrowed.add(queue);
-            }
-        }
+        List<KeyQueue> borrowed = new ArrayList<>();
+        scheduler.lend(
+                tasks.isEmpty() ? 0 : limit - tasks.size(),
+                queue -> tasks.addAll(queue.leading(limit - tasks.size(), eligible)) && borrowed.add(queue));
+        borrowed.forEach(KeyQueue::acquire);
+        own.borrowed = borrowed;
         return tasks;
     }
 
-    private void runWorker() {
-        KeyQueue queue = take();
-        while (queue != null) {
+    /** Gives a thread to each key that can start. */
+    private void dispatch() {
+        Turn turn = nextTurn();
+        while (turn != null && startThread(turn)) {
+            turn = nextTurn();
+        }
+        if (!isRecheckDue && !paused && scheduler.hasWaiting()) {
+            isRecheckDue = true;
+            later(RECHECK_INTERVAL, () -> isRecheckDue = false);
+        }
+    }
+
+    private @Nullable Turn nextTurn() {
+        return stopped || paused || processor == null ? null : scheduler.next(System.nanoTime());
+    }
+
+    private boolean startThread(Turn turn) {
+        try {
+            threads.execute(() -> work(turn));
+            return true;
+        } catch (OutOfMemoryError noThread) {
+            endTurn(turn, ERROR_BACKOFF);
+            LOG.error("Cannot start a worker's thread; its row waits: {}", noThread.toString());
+            return false;
+        }
+    }
+
+    private void work(Turn first) {
+        Turn turn = first;
+        while (turn != null) {
             Duration wait = ERROR_BACKOFF;
             try {
-                wait = Objects.requireNonNull(processor).apply(queue);
+                wait = Objects.requireNonNull(processor).apply(turn.queue());
             } catch (Throwable e) {
                 LOG.error(
                         "Unexpected error in a worker; retrying the row in {} ms: {}",
                         ERROR_BACKOFF.toMillis(),
-                        queue.head().record(),
+                        turn.head().record(),
                         e);
             }
-            queue = releaseAndTake(queue, wait);
+            if (Thread.interrupted()) {
+                LOG.trace("Ignoring a late interrupt for a handler that has returned");
+            }
+            turn = returnQueue(turn, wait);
         }
     }
 
-    /** Releases a queue and takes the next under one lock. It is often the same queue, so no other worker needs waking. */
-    private @Nullable KeyQueue releaseAndTake(KeyQueue queue, Duration wait) {
-        RowTask head = queue.head();
+    /** Returns this worker's next turn. It takes one itself, so a busy pool wakes no thread. */
+    private @Nullable Turn returnQueue(Turn turn, Duration wait) {
+        KeyQueue queue = turn.queue();
         synchronized (this) {
-            queue.borrowed.forEach(other -> release(other, Duration.ZERO));
-            queue.borrowed.clear();
             if (isActive(queue.assignment())) {
-                onRunFinished(queue, head);
-                release(queue, wait);
-                return take();
+                return endTurnAndTake(turn, wait);
             }
             queue.release();
         }
         // Clean up outside the lock, but while still counted as running, so that shutdown does not close the pool
         // meanwhile.
         notifyDropped(queue.tasksWithAttachment().toList());
-        onRunFinished(queue, head);
-        return take();
+        return endTurnAndTake(turn, wait);
     }
 
-    /** Waits for a ready queue, and wakes another worker if more are ready. Returns null after {@link #stop}. */
-    private synchronized @Nullable KeyQueue take() {
-        while (!stopped && (paused || !hasReady())) {
-            try {
-                wait();
-            } catch (InterruptedException e) {
-                LOG.trace("Ignoring a late interrupt for a handler that has returned", e);
+    private synchronized @Nullable Turn endTurnAndTake(Turn turn, Duration wait) {
+        endTurn(turn, wait);
+        Turn next = nextTurn();
+        dispatch();
+        return next;
+    }
+
+    private void endTurn(Turn turn, Duration wait) {
+        KeyQueue queue = turn.queue();
+        for (KeyQueue other : queue.borrowed) {
+            if (release(other)) {
+                scheduler.add(other);
             }
         }
-        if (stopped) {
-            return null;
-        }
-        boolean suspect = runningSuspect == null && !readySuspects.isEmpty();
-        KeyQueue queue = suspect ? takeSuspect() : ready.removeFirst();
-        queue.acquire().suspect = suspect;
-        running++;
-        if (hasReady()) {
-            notify();
-        }
-        return queue;
-    }
-
-    private KeyQueue takeSuspect() {
-        // Alternate between partitions, so that none waits for all suspects of another.
-        KeyQueue queue = readySuspects.stream()
-                .filter(each -> each.assignment() != lastSuspected)
-                .findFirst()
-                .orElse(readySuspects.getFirst());
-        readySuspects.remove(queue);
-        PartitionAssignment assignment = queue.assignment();
-        lastSuspected = assignment;
-        runningSuspect = queue;
-        if (!assignment.suspectStarted) {
-            assignment.suspectStarted = true;
-            // The timeout starts with the first suspect, which may have waited for those of other partitions.
-            var unused =
-                    timer.schedule(() -> endIsolation(assignment), isolationTimeout.toMillis(), TimeUnit.MILLISECONDS);
-        }
-        return queue;
-    }
-
-    private boolean hasReady() {
-        return !ready.isEmpty() || (runningSuspect == null && !readySuspects.isEmpty());
-    }
-
-    private void addReady(KeyQueue queue) {
-        (queue.assignment().suspects > 0 ? readySuspects : ready).addLast(queue);
-    }
-
-    private synchronized void onRunFinished(KeyQueue queue, RowTask head) {
-        running--;
-        if (runningSuspect == queue) {
-            runningSuspect = null;
-            // A suspect counts only after it has returned, so that the partition's other rows never run beside it.
-            if (head.ranAsSuspect && --queue.assignment().suspects == 0) {
-                endIsolation(queue.assignment());
-            }
+        queue.borrowed = List.of();
+        boolean hasRows = release(queue);
+        scheduler.finish(turn, hasRows && wait.isZero(), System.nanoTime());
+        if (hasRows && !wait.isZero()) {
+            later(wait, () -> {
+                if (isActive(queue.assignment())) {
+ scheduler.addAfterBackoff(queue);
+                }
+            });
         }
     }
 
-    private void release(KeyQueue queue, Duration wait) {
+    /** Returns whether the queue has rows left to run. */
+    private boolean release(KeyQueue queue) {
         queue.release();
         if (queue.isEmpty()) {
             queues.remove(queue.id, queue);
-        } else if (!wait.isZero()) {
-            var unused = timer.schedule(() -> markReady(queue), wait.toNanos(), TimeUnit.NANOSECONDS);
-        } else if (isActive(queue.assignment())) {
-            addReady(queue);
         }
+        return !queue.isEmpty() && isActive(queue.assignment());
+    }
+
+    /** Makes a change under the lock after a delay, and starts the keys that can run then. */
+    private void later(Duration delay, Runnable change) {
+        var unused = timer.schedule(() -> changeAndDispatch(change), delay.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private synchronized void changeAndDispatch(Runnable change) {
+        change.run();
+        dispatch();
     }
 
     private boolean isActive(PartitionAssignment assignment) {
         return !stopped && !assignment.isRevoked();
-    }
-
-    private synchronized void markReady(KeyQueue queue) {
-        if (isActive(queue.assignment())) {
-            addReady(queue);
-            notify();
-        }
     }
 }

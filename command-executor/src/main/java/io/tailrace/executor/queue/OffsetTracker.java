@@ -1,8 +1,12 @@
 package io.tailrace.executor.queue;
 
+import java.util.stream.Stream;
 import io.tailrace.broker.offsets.OffsetMetadata;
 import java.util.ArrayList;
+import io.tailrace.broker.offsets.FlowProgress;
+import java.util.BitSet;
 import java.util.HashMap;
+import java.util.function.IntConsumer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +36,7 @@ import java.util.function.LongSupplier;
  * <tr><td>after the offset, or metadata that omits the record, was committed</td><td>skips the record</td></tr>
  * </table>
  *
- * <p>A slow key must not stall its partition, so it may queue only {@link #MAX_ROWS_PER_KEY} rows and a share of the bytes. Its
+ * <p>A slow key must not fill the heap budget, so it may queue only {@link #MAX_ROWS_PER_KEY} rows and a share of the bytes. Its
  * further rows are deferred: they stay in the topic while reading continues. When the key has room, the consumer seeks
  * back to the first deferred row; a second consumer would add a second position to track. Until then all newer rows of
  * the key are deferred too, which keeps their order. A new owner starts with such a reread for the keys listed in the
@@ -45,13 +49,17 @@ public final class OffsetTracker {
     /** Deferred rows are reread when their key's queue has shrunk to this size. */
     static final int KEY_REFILL_THRESHOLD = 100;
 
-    /** Queued rows at which the partition is paused; several times the limit of one key. */
-    private static final int PAUSE_THRESHOLD = 1000;
-
-    private static final int RESUME_THRESHOLD = 500;
+    /** A reread also serves the keys with at most this many rows, so that keys of the same speed share their rereads. */
+    private static final int KEY_JOIN_THRESHOLD = 150;
 
     /** A key may use the partition's byte budget divided by this. */
-    private static final int KEY_BUDGET_DIVISOR = PAUSE_THRESHOLD / MAX_ROWS_PER_KEY;
+    private static final int KEY_BUDGET_DIVISOR = 5;
+
+    /** Fewer keys fit into the offset metadata, unless the broker limits that severely. */
+    private static final int MIN_KEYS_FOR_FLOWS = 100;
+
+    /** The progress by flow takes a pass over all queued rows, so several commits carry the same. */
+    private static final int COMMITS_PER_FLOW_PASS = 10;
 
     private final TreeMap<Long, QueuedRow> unsettled = new TreeMap<>();
     private final Map<Object, KeyUsage> queued = new HashMap<>();
@@ -65,6 +73,16 @@ public final class OffsetTracker {
      */
     private final TreeSet<Long> inheritedOffsets;
 
+    /** The previous owner's {@link OffsetMetadata#readUpTo}. This owner sees every record from here on. */
+    private final long inheritedEnd;
+
+    private final FlowProgress inheritedFlows;
+    private FlowProgress flows;
+    private int commitsUntilFlowPass;
+
+    /** The {@link FlowProgress} buckets in which rows may be deferred. */
+    private final BitSet deferredBuckets = new BitSet();
+
     /** All records below this offset have been read, and are settled unless tracked above. */
     private long end;
 
@@ -73,7 +91,7 @@ public final class OffsetTracker {
 
     private boolean rereading;
 
-    private record QueuedRow(Object key, long bytes) {}
+    private record QueuedRow(Object key, Flow flow, long bytes) {}
 
     private record KeyUsage(int rows, long bytes) {
 
@@ -98,7 +116,11 @@ public final class OffsetTracker {
         /** Set when a row did not fit in this pass, so the key's later rows must be deferred too. */
         private boolean overflowed;
 
-        private DeferredRows(long row, boolean overflowed) {
+        /** No row of the key is deferred after this offset, so a reread can end here. */
+        private long last;
+
+        private DeferredRows(long row, long last, boolean overflowed) {
+            this.last = last;
             this.row = row;
             this.from = row;
             this.overflowed = overflowed;
@@ -113,45 +135,58 @@ public final class OffsetTracker {
     /**
      * Resumes from a committed offset and its metadata.
      *
-     * @param maxBytes the current heap budget for queued rows
+     * @param maxBytes the partition's current share of the heap budget
      */
     public OffsetTracker(OffsetMetadata committed, LongSupplier maxBytes) {
         this.maxBytes = maxBytes;
         this.next = committed.offset();
         this.end = Math.max(committed.offset(), committed.readUpTo());
         this.inheritedOffsets = new TreeSet<>(committed.unfinished());
+        this.inheritedEnd = end;
+        this.inheritedFlows = committed.beyond();
+        this.flows = inheritedFlows;
         this.rereading = end > committed.offset();
     }
 
     /**
      * Registers a polled row.
      *
-     * @param key see {@link DueRecord#queueKey}
+     * @param key see {@link QueuedRecord#queueKey}
      * @param size estimated heap size in bytes
      * @return true to queue the row now; false if it is deferred, already queued or settled
      */
-    public synchronized boolean offer(long offset, Object key, long size) {
+    public synchronized boolean offer(long offset, Object key, Flow flow, long size) {
+        if (offset >= inheritedEnd && inheritedFlows.isFinished(offset, flow.name(), flow.tenant())) {
+            skip(offset);
+            return false;
+        }
         distrustInheritedBelow(offset);
         boolean firstRead = advance(offset);
         boolean inherited = inheritedOffsets.remove(offset);
         DeferredRows deferred = deferredByKey.get(key);
         if (deferred == null && inherited) {
-            deferred = new DeferredRows(offset, false);
+            deferred = new DeferredRows(offset, end - 1, false);
             deferredByKey.put(key, deferred);
         }
         boolean expected = deferred == null ? firstRead : rereading && !deferred.overflowed && offset >= deferred.from;
         if (!expected) {
+            if (deferred != null && firstRead) {
+                deferred.last = Math.max(deferred.last, offset);
+                forEachBucket(flow, deferredBuckets::set);
+            }
             return false;
         }
         KeyUsage usage = queued.getOrDefault(key, KeyUsage.EMPTY);
         if (usage.rows() >= MAX_ROWS_PER_KEY || usage.bytes() >= maxBytes.getAsLong() / KEY_BUDGET_DIVISOR) {
-            deferredByKey.put(key, new DeferredRows(offset, true));
+            long last = deferred == null ? offset : Math.max(deferred.last, offset);
+            deferredByKey.put(key, new DeferredRows(offset, last, true));
+            forEachBucket(flow, deferredBuckets::set);
             return false;
         }
         if (deferred != null) {
             deferred.markQueued(offset);
         }
-        unsettled.put(offset, new QueuedRow(key, size));
+        unsettled.put(offset, new QueuedRow(key, flow, size));
         queued.put(key, usage.plus(1, size));
         bytes += size;
         return true;
@@ -213,49 +248,81 @@ public final class OffsetTracker {
             boolean caughtUp = next >= end;
             if (!caughtUp
                     && !(inheritedOffsets.isEmpty()
-                            && deferredByKey.values().stream().allMatch(key -> key.overflowed))) {
+                            && deferredByKey.values().stream().allMatch(key -> key.overflowed || key.last < next))) {
                 return OptionalLong.empty();
             }
             rereading = false;
+            deferredByKey.values().removeIf(key -> !key.overflowed);
+            if (deferredByKey.isEmpty()) {
+                deferredBuckets.clear();
+            }
             if (!caughtUp) {
                 next = end;
                 return OptionalLong.of(end);
             }
-            deferredByKey.values().removeIf(key -> !key.overflowed);
+        }
+        if (deferredByKey.keySet().stream().noneMatch(key -> hasShrunkTo(key, KEY_REFILL_THRESHOLD))) {
+            return OptionalLong.empty();
         }
         // Only keys with room: a full key may be far behind, and rereading from there would delay all keys needlessly.
         List<DeferredRows> ready = deferredByKey.entrySet().stream()
-                .filter(key -> hasRoom(key.getKey()))
+                .filter(key -> hasShrunkTo(key.getKey(), KEY_JOIN_THRESHOLD))
                 .map(Map.Entry::getValue)
                 .toList();
-        if (ready.isEmpty()) {
-            return OptionalLong.empty();
-        }
         rereading = true;
         ready.forEach(key -> key.overflowed = false);
         next = ready.stream().mapToLong(key -> key.from).min().orElseThrow();
         return OptionalLong.of(next);
     }
 
-    private boolean hasRoom(Object key) {
+    /** Whether a key has at most this many rows, and at most the same fraction of its bytes. */
+    private boolean hasShrunkTo(Object key, int rows) {
         KeyUsage usage = queued.getOrDefault(key, KeyUsage.EMPTY);
-        return usage.rows() <= KEY_REFILL_THRESHOLD && usage.bytes() <= maxBytes.getAsLong() / KEY_BUDGET_DIVISOR / 2;
+        double maxKeyBytes = (double) maxBytes.getAsLong() / KEY_BUDGET_DIVISOR;
+        return usage.rows() <= rows && (double) usage.bytes() <= maxKeyBytes * rows / MAX_ROWS_PER_KEY;
     }
 
     /** Returns the offset and metadata to commit. The offset never decreases. */
     public synchronized OffsetMetadata commitMetadata() {
-        TreeMap<Long, Object> rows = new TreeMap<>();
-        unsettled.forEach((offset, row) -> rows.put(offset, row.key()));
-        deferredByKey.forEach((key, deferred) -> rows.put(deferred.row, key));
-        inheritedOffsets.forEach(offset -> rows.put(offset, offset));
-        Set<Object> keys = new HashSet<>();
-        List<Long> firstOffsets = new ArrayList<>();
-        rows.forEach((offset, key) -> {
-            if (keys.add(key)) {
-                firstOffsets.add(offset);
+        Map<Object, Long> firstByKey = new HashMap<>();
+        long listedUpTo = end;
+        for (Map.Entry<Long, QueuedRow> row : unsettled.entrySet()) {
+            if (firstByKey.size() == queued.size()) {
+                break;
             }
-        });
-        return new OffsetMetadata(true, commitOffset(), end, firstOffsets);
+            if (firstByKey.size() == OffsetMetadata.MAX_LISTED) {
+                listedUpTo = row.getKey();
+                break;
+            }
+            firstByKey.putIfAbsent(row.getValue().key(), row.getKey());
+        }
+        deferredByKey.forEach((key, deferred) -> firstByKey.merge(key, deferred.row, Math::min));
+        long readUpTo = listedUpTo;
+        List<Long> firstOffsets = Stream.concat(firstByKey.values().stream(), inheritedOffsets.stream())
+                .filter(offset -> offset < readUpTo)
+                .sorted()
+                .toList();
+        return new OffsetMetadata(true, commitOffset(), readUpTo, firstOffsets, flowProgress());
+    }
+
+    private FlowProgress flowProgress() {
+        boolean isNeeded = queued.size() >= MIN_KEYS_FOR_FLOWS && end > inheritedEnd && end >= inheritedFlows.end();
+        if (isNeeded && --commitsUntilFlowPass < 0) {
+            commitsUntilFlowPass = COMMITS_PER_FLOW_PASS;
+            Map<Integer, Long> first = new HashMap<>();
+            unsettled.forEach((offset, row) -> forEachBucket(row.flow(), bucket -> first.putIfAbsent(bucket, offset)));
+            deferredByKey.values().stream()
+                    .mapToLong(deferred -> deferred.row)
+                    .min()
+                    .ifPresent(offset -> deferredBuckets.stream().forEach(bucket -> first.merge(bucket, offset, Math::min)));
+            flows = new FlowProgress(inheritedEnd, end, first);
+        }
+        return flows;
+    }
+
+    private static void forEachBucket(Flow flow, IntConsumer action) {
+        action.accept(FlowProgress.nameBucket(flow.name()));
+        action.accept(FlowProgress.flowBucket(flow.name(), flow.tenant()));
     }
 
     /** Returns the offset of the first unsettled record, or the next unread offset if all are settled. */
@@ -273,12 +340,8 @@ public final class OffsetTracker {
         return first;
     }
 
-    public synchronized boolean isFull() {
-        return unsettled.size() >= PAUSE_THRESHOLD || bytes >= maxBytes.getAsLong();
-    }
-
-    public synchronized boolean hasRoom() {
-        return unsettled.size() <= RESUME_THRESHOLD && bytes <= maxBytes.getAsLong() / 2;
+    synchronized long queuedBytes() {
+        return bytes;
     }
 
     public synchronized int unsettledCount() {

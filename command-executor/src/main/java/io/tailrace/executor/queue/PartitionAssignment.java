@@ -1,5 +1,6 @@
 package io.tailrace.executor.queue;
 
+import java.util.function.LongSupplier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -9,8 +10,7 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * The state of one partition while it is assigned to this consumer.
  *
- * <p>A reassigned partition gets a new instance, so tasks of the old assignment cannot advance its offset. The package-private
- * fields are guarded by the lock of {@link KeyedWorkerPool}.
+ * <p>A reassigned partition gets a new instance, so tasks of the old assignment cannot advance its offset.
  */
 public final class PartitionAssignment {
 
@@ -23,14 +23,9 @@ public final class PartitionAssignment {
     private final List<PolledBatch> batches = new ArrayList<>();
 
     private volatile boolean revoked;
+    private volatile long endAtTakeover = -1;
 
-    /** How many more rows run in isolation because they may have crashed the previous owner. */
-    int suspects;
-
-    boolean suspectStarted;
-
-    /** How many more submitted rows are excluded from shared transactions. */
-    int unsharedRows;
+    
 
     public PartitionAssignment(TopicPartition partition, OffsetTracker offsetTracker) {
         this.partition = partition;
@@ -43,6 +38,18 @@ public final class PartitionAssignment {
 
     public OffsetTracker offsetTracker() {
         return offsetTracker;
+    }
+
+    /** Notes the partition's end offset at the first call. */
+    public void recordEnd(LongSupplier end) {
+        if (endAtTakeover < 0) {
+            endAtTakeover = end.getAsLong();
+        }
+    }
+
+    /** Whether the previous owner may have read this offset. */
+    boolean precedesTakeover(long offset) {
+        return offset < endAtTakeover;
     }
 
     boolean isRevoked() {

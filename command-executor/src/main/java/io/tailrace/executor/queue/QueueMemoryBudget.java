@@ -1,10 +1,13 @@
 package io.tailrace.executor.queue;
 
-import java.util.concurrent.atomic.AtomicInteger;
-
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 /**
- * Divides a heap budget for queued rows equally among all partitions that this process consumes. A backlog of large
- * payloads therefore cannot exhaust the heap, and a full partition cannot stall the others. Thread-safe.
+ * Shares a heap budget for queued rows among all partitions that this process consumes.
+ *
+ * <p>Most of it goes to the partitions that have a backlog, because the rows behind a backlog run only once it is read.
+ * The rest is reserved in equal parts, so a full partition cannot stall the others. Thread-safe.
  */
 public final class QueueMemoryBudget {
 
@@ -12,18 +15,35 @@ public final class QueueMemoryBudget {
     public static final QueueMemoryBudget PROCESS_WIDE =
             new QueueMemoryBudget(Runtime.getRuntime().maxMemory() / 4);
 
+    private static final int RESERVE_DIVISOR = 8;
+
     private final long totalBytes;
-    private final AtomicInteger partitions = new AtomicInteger();
+    private final Map<PartitionAssignment, Long> used = new HashMap<>();
+    private long usedBytes;
+    private volatile int partitions;
 
     QueueMemoryBudget(long totalBytes) {
         this.totalBytes = totalBytes;
     }
 
-    public void adjustPartitionCount(int delta) {
-        partitions.addAndGet(delta);
+    /** Records what a partition has queued, and returns whether it may read more. It counts until it is removed. */
+    public boolean update(PartitionAssignment partition) {
+        long bytes = partition.offsetTracker().queuedBytes();
+        synchronized (this) {
+            usedBytes += bytes - Objects.requireNonNullElse(used.put(partition, bytes), 0L);
+            partitions = used.size();
+            long reserve = totalBytes / RESERVE_DIVISOR;
+            return usedBytes < totalBytes - reserve || bytes <= reserve / partitions;
+        }
     }
 
+    public synchronized void remove(PartitionAssignment partition) {
+        usedBytes -= Objects.requireNonNullElse(used.remove(partition), 0L);
+        partitions = used.size();
+    }
+
+    /** An equal share of the whole budget. */
     public long bytesPerPartition() {
-        return totalBytes / Math.max(1, partitions.get());
+        return totalBytes / Math.max(1, partitions);
     }
 }

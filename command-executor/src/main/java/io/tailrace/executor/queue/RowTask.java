@@ -11,23 +11,61 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RowTask {
 
-    private final DueRecord record;
+    private final QueuedRecord queued;
     private final PartitionAssignment assignment;
     private final KeyedWorkerPool queues;
+    private Flow flow;
+
+    /** Kept only while a worker has the queue. A race merely unpacks the record twice. */
+    private @Nullable DueRecord unpacked;
+
     private @Nullable Object attachment;
     private boolean alone;
     boolean suspect;
     boolean ranAsSuspect;
     boolean finished;
 
-    RowTask(DueRecord record, PartitionAssignment assignment, KeyedWorkerPool queues) {
-        this.record = record;
+    RowTask(QueuedRecord queued, PartitionAssignment assignment, KeyedWorkerPool queues) {
+        this.queued = queued;
+        this.flow = queued.flow();
         this.assignment = assignment;
         this.queues = queues;
     }
 
     public DueRecord record() {
+        DueRecord record = unpacked;
+        if (record == null) {
+            record = queued.unpack();
+            unpacked = record;
+        }
         return record;
+    }
+
+    public Flow flow() {
+        return flow;
+    }
+
+    /** Sets the flow to that of the database row, from the next turn on. A record that an operator causes lacks the tenant. */
+    public void correctFlow(Flow ofRow) {
+        flow = ofRow;
+    }
+
+    boolean precedesTakeover() {
+        return assignment.precedesTakeover(queued.offset());
+    }
+
+    Object queueKey() {
+        return queued.queueKey();
+    }
+
+    /** Frees the unpacked record, which the heap budget does not count. */
+    void repack() {
+        unpacked = null;
+    }
+
+    /** Returns an untried task for the same record. */
+    RowTask copy() {
+        return new RowTask(queued, assignment, queues);
     }
 
     /** The state that a worker keeps between runs of this task, created on first use. */
@@ -59,7 +97,7 @@ public final class RowTask {
 
     /** Allows the committed offset to advance past this record. */
     public void settle() {
-        assignment.offsetTracker().settle(record.offset());
+        assignment.offsetTracker().settle(queued.offset());
     }
 
     /**
@@ -70,7 +108,7 @@ public final class RowTask {
         queues.resubmit(this);
     }
 
-    /** Whether this row may have crashed the partition's previous owner. Only one suspect runs at a time. */
+    /** Whether this row may have crashed the partition's previous owner. See {@link CrashIsolation}. */
     public boolean isSuspect() {
         return suspect;
     }

@@ -54,7 +54,7 @@ public record Channel(
     }
 
     FailurePolicy policy(Claim claim, RowTask task) {
-        return policy(claim, ClaimState.of(task).conflicts, config.handlerTimeout());
+        return policy(claim, ClaimState.of(task).conflicts(), config.handlerTimeout());
     }
 
     FailurePolicy policy(Claim claim, int conflicts, Duration timeout) {

@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -43,6 +44,10 @@ public record ChannelHandlers(String channel, Handlers handlers) {
         return isCommands()
                 ? handlers.find(name).isPresent()
                 : handlers.events().handles(channel, name);
+    }
+
+    public boolean isExternal(String name) {
+        return isCommands() && handlers.find(name).orElse(null) instanceof ExternalHandler;
     }
 
     /**

@@ -1,36 +1,140 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
-import io.tailrace.executor.claim.RowDecision;
-import io.tailrace.executor.claim.Stamp;
-import io.tailrace.executor.queue.RowTask;
 import org.jspecify.annotations.Nullable;
-
-/** What a worker remembers about a row between two tries to lock it. A crash loses it, and the row runs again. One worker uses it at a time. */
+import java.util.OptionalInt;
+import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.queue.RowTask;
+import io.tailrace.executor.claim.Stamp;
+/**
+ * What a worker remembers about a row between two tries to lock it. A crash loses it, and the row runs again. One worker
+ * uses it at a time.
+ *
+ * <table>
+ * <caption>Transitions</caption>
+ * <tr><th>from</th><th>by</th><th>to</th></tr>
+ * <tr><td>{@link Due}</td><td>{@link #postponeStamp}</td><td>{@link Unstamped}</td></tr>
+ * <tr><td>{@link Due}</td><td>{@link #lease}</td><td>{@link Leased}</td></tr>
+ * <tr><td>{@link Leased}</td><td>{@link #recordCall}</td><td>{@link Called}</td></tr>
+ * <tr><td>{@link Leased}, {@link Called}</td><td>{@link #dropLease}</td><td>{@link Due}</td></tr>
+ * </table>
+ */
 final class ClaimState {
 
-    /** Consecutive serialization failures, deadlocks and outages. */
-    int conflicts;
+    /** How far the row's run has come. */
+    sealed interface Phase {}
 
-    /** Consecutive backoffs, for any reason. */
-    int backoffs;
+    /** The next claim decides what happens. */
+    record Due() implements Phase {}
 
-    /** The result of a run that could not be stamped in its own transaction. */
-    @Nullable
-    RowDecision unstamped;
+    /** The handler has run, but its result could not be stamped in that transaction. The next claim stamps it. */
+    record Unstamped(RowDecision decision) implements Phase {}
 
-    /** An external run whose result is not written yet. */
-    @Nullable
-    ExternalRun external;
+    /** The row may carry this worker's lease, so the next transaction ends that instead of claiming. */
+    sealed interface WithLease extends Phase {
+        ExternalRun run();
+    }
 
-    /** The last provisional failure. The row keeps its revision after a refund; see {@link RowClaimer}. */
-    @Nullable
-    Stamp failure;
+    /** The lease is written, and the external handler has not returned. */
+    record Leased(ExternalRun run) implements WithLease {}
 
-    /** The row's state before its provisional failure; null while the row has no such failure. */
-    ClaimedRow.@Nullable Progress beforeFailure;
+    /**
+     * The external handler has returned.
+     *
+     * @param failure null after a success
+     */
+    record Called(ExternalRun run, @Nullable RowDecision failure) implements WithLease {}
+
+    /**
+     * A suspect's failure that was stamped in advance; see {@link RowClaimer}.
+     *
+     * @param before the state that a refund restores
+     */
+    record ProvisionalFailure(Stamp stamp, ClaimedRow.Progress before) {}
+
+    private static final Phase DUE = new Due();
+
+    private Phase phase = DUE;
+    private @Nullable ProvisionalFailure provisionalFailure;
+
+    /** That of the last provisional failure. The row keeps it after a refund. */
+    private OptionalInt revision = OptionalInt.empty();
+
+    private int conflicts;
+    private int backoffs;
 
     static ClaimState of(RowTask task) {
         return task.attachment(ClaimState.class, ClaimState::new);
+    }
+
+    Phase phase() {
+        return phase;
+    }
+
+    void postponeStamp(RowDecision decision) {
+        require(Due.class);
+        phase = new Unstamped(decision);
+    }
+
+    void lease(ExternalRun run) {
+        require(Due.class);
+        phase = new Leased(run);
+    }
+
+    void recordCall(@Nullable RowDecision failure) {
+        phase = new Called(require(Leased.class).run(), failure);
+    }
+
+    void dropLease() {
+        require(WithLease.class);
+        phase = DUE;
+    }
+
+    /** Returns the phase, and throws if it is another. */
+    <P extends Phase> P require(Class<P> expected) {
+        if (!expected.isInstance(phase)) {
+            throw new IllegalStateException("bug in the executor: a row is %s, not %s"
+                    .formatted(phase.getClass().getSimpleName(), expected.getSimpleName()));
+        }
+        return expected.cast(phase);
+    }
+
+    /** Null unless the row may carry one. */
+    @Nullable
+    ProvisionalFailure provisionalFailure() {
+        return provisionalFailure;
+    }
+
+    void charge(ProvisionalFailure failure) {
+        provisionalFailure = failure;
+        revision = OptionalInt.of(failure.stamp().revision());
+    }
+
+    void onRefundCommitted() {
+        provisionalFailure = null;
+    }
+
+    /** Returns the request with the revision to which this worker has raised the row, if it has. */
+    ClaimRequest atOwnRevision(ClaimRequest request) {
+        return revision.isPresent() ? request.withRevision(revision.getAsInt()) : request;
+    }
+
+    /** Consecutive serialization failures, deadlocks and outages. */
+    int conflicts() {
+        return conflicts;
+    }
+
+    void countConflict() {
+        conflicts++;
+    }
+
+    /** Consecutive backoffs, for any reason. */
+    int backoffs() {
+        return backoffs;
+    }
+
+    void countBackoff() {
+        backoffs++;
     }
 }

@@ -42,12 +42,7 @@ final class ExternalRun {
     final Claim claim;
     final RowDecision.RunHandler decision;
 
-    /** False while the commit of the lease is in doubt. Used only by the worker. */
-    boolean started;
-
-    /** Null after a success. Before the run it returns the lease without using an attempt. Used only by the worker. */
-    @Nullable
-    RowDecision failure = new RowDecision.ClaimAgain(BackoffReason.LOST);
+    
 
     private final DataSource pool;
     private final CommandTable table;

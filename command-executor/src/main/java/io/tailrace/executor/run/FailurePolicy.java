@@ -213,6 +213,9 @@ record FailurePolicy(
     }
 
     private RowDecision afterException(Throwable thrown) {
+        if (thrown instanceof NoAnswer) {
+            return retryOrGiveUp(mask.detailsOf(RETURNED_FAILURE_CLASS, String.valueOf(thrown.getMessage())));
+        }
         ErrorDetails errorDetails = mask.detailsOf(thrown);
         if (thrown instanceof PayloadUnreadable) {
             return new RowDecision.MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);

@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.handler.Result;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,12 @@ record HandlerOutcome(
         HandlerWatchdog.AbortReason abortReason,
         boolean started,
         boolean interruptedExternally) {
+
+    boolean isTimeout() {
+        return abortReason == HandlerWatchdog.AbortReason.TIMEOUT
+                || thrown instanceof NoAnswer
+                || (thrown != null && HandlerErrorKind.of(thrown) == HandlerErrorKind.TIMEOUT);
+    }
 
     boolean isSuccess() {
         return result instanceof Result.Success && thrown == null && abortReason == HandlerWatchdog.AbortReason.NONE;

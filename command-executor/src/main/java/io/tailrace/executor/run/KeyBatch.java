@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.queue.Flow;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
@@ -18,7 +20,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive rows of one key that a worker processes on one connection, each in its own transaction.
+ * Consecutive rows of one key and flow that a worker processes on one connection, each in its own transaction.
  *
  * <p>Only the last commit waits for the WAL flush, which covers the earlier ones. No reply is sent and no offset
  * advances before that. So a server crash loses effects and stamp together, and the record is read again. Different
@@ -36,6 +38,7 @@ final class KeyBatch {
 
     private final KeyQueue queue;
     private final WorkerContext context;
+    private final boolean isExternal;
     private final List<RowTask> rows = new ArrayList<>();
     private final Map<RowTask, Report> unreported = new LinkedHashMap<>();
     private final long startNanos = System.nanoTime();
@@ -54,17 +57,28 @@ final class KeyBatch {
     KeyBatch(KeyQueue queue, WorkerContext context) {
         this.queue = queue;
         this.context = context;
+        Flow flow = queue.head().flow();
+        this.isExternal = context.channel().handlers().isExternal(flow.name());
         rows.add(queue.head());
         if (!queue.head().isSuspect()) {
-            // A row that was claimed before starts a batch of its own.
+            // A row that was claimed before starts a batch of its own, and another flow waits for its own turn.
             queue.following(MAX_ROWS - 1).stream()
-                    .takeWhile(task -> !task.hasAttachment())
+                    .takeWhile(task -> !task.hasAttachment() && task.flow().equals(flow))
                     .forEach(rows::add);
         }
     }
 
     RowTask current() {
         return rows.get(current);
+    }
+
+    ClaimState state() {
+        return ClaimState.of(current());
+    }
+
+    /** Whether the batch has a worker for external handlers. */
+    boolean isExternal() {
+        return isExternal;
     }
 
     /** The queued rows after the current one. */
@@ -91,9 +105,18 @@ final class KeyBatch {
         unflushed = async ? current() : null;
     }
 
+    /** Backs off after a run that uses no attempt. */
+    void repeat(RowDecision.ClaimAgain repeat) {
+        if (repeat.reason() != BackoffReason.LOST) {
+            state().countConflict();
+        }
+        backOff(repeat.reason());
+    }
+
     /** Has the current row claimed again, after a wait that doubles each time. */
     void backOff(BackoffReason reason) {
-        long factor = 1L << Math.min(ClaimState.of(current()).backoffs++, 30);
+        long factor = 1L << Math.min(state().backoffs(), 30);
+        state().countBackoff();
         long millis = switch (reason) {
             case CONFLICT -> Math.min(5 * factor, 50);
             case BUSY, FENCED -> Math.min(5 * factor, MAX_BUSY_BACKOFF.toMillis());

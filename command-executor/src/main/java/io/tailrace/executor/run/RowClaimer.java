@@ -92,7 +92,7 @@ final class RowClaimer {
         if (decision instanceof RowDecision.RunHandler run
                 && !(run.handler() instanceof ExternalHandler)
                 && task.isSuspect()
-                && ClaimState.of(task).beforeFailure == null) {
+                && ClaimState.of(task).provisionalFailure() == null) {
             commitProvisionalFailure(connection, task, claim);
             return claim(connection, task);
         }
@@ -101,13 +101,11 @@ final class RowClaimer {
 
     /** Locks a row. Its provisional failure, if any, is removed in the same transaction. */
     private Claim lock(Connection connection, RowTask task) throws SQLException {
-        ClaimRequest request = task.record().row();
         ClaimState state = ClaimState.of(task);
-        if (state.failure != null) {
-            request = request.withRevision(state.failure.revision());
-            if (state.beforeFailure != null) {
-                table.refundAttempt(connection, state.failure, state.beforeFailure);
-            }
+        ClaimRequest request = state.atOwnRevision(task.record().row());
+        ClaimState.ProvisionalFailure failure = state.provisionalFailure();
+        if (failure != null) {
+            table.refundAttempt(connection, failure.stamp(), failure.before());
         }
         Claim claim = table.claim(connection, request);
         if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.requireRow())) {
@@ -124,9 +122,8 @@ final class RowClaimer {
         if (task.record().row().rejected()) {
             return channel.policy(claim, task).rejectedByRouter(task.record().headers());
         }
-        RowDecision unstamped = ClaimState.of(task).unstamped;
-        if (unstamped != null) {
-            return unstamped;
+        if (ClaimState.of(task).phase() instanceof ClaimState.Unstamped unstamped) {
+            return unstamped.decision();
         }
         if (crashedInLastAttempt(claim.requireRow())) {
             return FailurePolicy.CRASHED_IN_LAST_ATTEMPT;
@@ -189,9 +186,7 @@ final class RowClaimer {
         RowDecision failure = channel.policy(claim, task).provisionalFailure();
         Stamp stamp = table.stamp(connection, claim, failure, false).orElseThrow(RowStamper::claimLost);
         // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
-        ClaimState state = ClaimState.of(task);
-        state.failure = stamp;
-        state.beforeFailure = claim.requireRow().progress();
+        ClaimState.of(task).charge(new ClaimState.ProvisionalFailure(stamp, claim.requireRow().progress()));
         connection.commit();
         task.markSuspectRun();
     }
@@ -208,7 +203,7 @@ final class RowClaimer {
     /** For rows that this executor does not claim again. Their next owner finds a higher revision and has them dispatched again. */
     void refundAll(List<RowTask> tasks) {
         List<RowTask> marked = tasks.stream()
-                .filter(task -> ClaimState.of(task).beforeFailure != null)
+                .filter(task -> ClaimState.of(task).provisionalFailure() != null)
                 .toList();
         if (marked.isEmpty()) {
             return;
@@ -228,17 +223,18 @@ final class RowClaimer {
 
     private void refund(Connection connection, RowTask task) throws SQLException {
         ClaimState state = ClaimState.of(task);
-        if (state.failure != null && state.beforeFailure != null) {
-            table.refundAttempt(connection, state.failure, state.beforeFailure);
+        ClaimState.ProvisionalFailure failure = state.provisionalFailure();
+        if (failure != null) {
+            table.refundAttempt(connection, failure.stamp(), failure.before());
             connection.commit();
-            state.beforeFailure = null;
+            state.onRefundCommitted();
         }
     }
 
     /** Logs when a row stays locked or invisible, and when a locked row is free again. */
     private void logDelay(Connection connection, RowTask task, Claim.Verdict verdict) throws SQLException {
         ClaimRequest row = task.record().row();
-        int backoffs = ClaimState.of(task).backoffs;
+        int backoffs = ClaimState.of(task).backoffs();
         if (verdict == Claim.Verdict.BUSY) {
             logLockHolders(connection, row, backoffs);
         } else if (!loggedRows.isEmpty() && loggedRows.remove(row.id())) {

@@ -1,5 +1,8 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.queue.Flow;
+import java.util.concurrent.Semaphore;
+import io.tailrace.executor.queue.WorkerCounts;
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
@@ -40,14 +43,20 @@ public final class RowWorker {
     private final RowClaimer claimer;
     private final HandlerInvoker invoker;
     private final RowStamper stamper;
+    private final ExternalRunner external;
 
-    public RowWorker(WorkerContext context, HandlerWatchdog watchdog) {
+    /** There are more external workers than connections, and they must not take those of the transactional ones. */
+    private final Semaphore externalConnections;
+
+    public RowWorker(WorkerContext context, HandlerWatchdog watchdog, WorkerCounts workers) {
         this.context = context;
         this.channel = context.channel();
         this.invoker = new HandlerInvoker(channel, watchdog, context.metrics()::recordDuration);
         this.claimer = new RowClaimer(context);
         this.stamper = new RowStamper(context);
         this.shared = new SharedTransactionRunner(context, invoker);
+        this.external = new ExternalRunner(context, invoker, stamper);
+        this.externalConnections = new Semaphore(workers.externalConnections(), true);
     }
 
     /** Returns the delay before the queue runs again. */
@@ -56,16 +65,15 @@ public final class RowWorker {
             return Duration.ZERO;
         }
         KeyBatch batch = new KeyBatch(queue, context);
-        if (ClaimState.of(batch.current()).external == null) {
+        if (!(batch.state().phase() instanceof ClaimState.WithLease)) {
             withConnection(batch, this::processAll);
             // After a backoff the commit of a lease is in doubt, so its handler must not run.
-            if (ClaimState.of(batch.current()).external == null
-                    || !batch.delay().isZero()) {
+            if (!(batch.state().phase() instanceof ClaimState.Leased) || !batch.delay().isZero()) {
                 return batch.delay();
             }
-            runExternal(batch.current());
+            external.call(batch.state());
         }
-        withConnection(batch, this::stampExternal);
+        withConnection(batch, external::stamp);
         return batch.delay();
     }
 
@@ -94,13 +102,16 @@ public final class RowWorker {
             stamper.stamp(connection, batch, claim, claimed.decision());
             return;
         }
+        boolean isExternal = run.handler() instanceof ExternalHandler;
+        if (isExternal != batch.isExternal()) {
+            // The record has another name than its row, and so has reached the wrong kind of worker.
+            connection.rollback();
+            batch.current().correctFlow(new Flow(claim.name(), claim.requireRow().origin().tenantId()));
+            return;
+        }
         context.metrics().recordDueLag(claim.requireRow().lagMillis());
-        if (run.handler() instanceof ExternalHandler) {
-            ExternalRun external = new ExternalRun(connection, context, claim, run);
-            // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
-            ClaimState.of(batch.current()).external = external;
-            connection.commit();
-            batch.onCommit(false);
+        if (isExternal) {
+            external.lease(connection, batch, claim, run);
             return;
         }
         HandlerOutcome outcome =
@@ -144,7 +155,7 @@ public final class RowWorker {
         boolean outage = rollbackError == null
                 && outcome.abortReason() == HandlerWatchdog.AbortReason.NONE
                 && isOutage(outcome.thrown(), policy);
-        RowDecision decision = reportToBreaker(outage ? OUTAGE : policy.afterRun(outcome, rollbackError), claim, probe);
+        RowDecision decision = context.reportToBreaker(claim, probe, outcome, outage ? OUTAGE : policy.afterRun(outcome, rollbackError));
         // A savepoint does not undo the entities and callbacks that a transaction manager holds.
         boolean undone = rollbackError == null && !ManagedConnection.isManaged(connection);
         if (undone && !(decision instanceof RowDecision.ClaimAgain)) {
@@ -163,83 +174,17 @@ public final class RowWorker {
         return policy.mayBeOutage(error) && context.database().confirmOutage(new SQLException(error));
     }
 
-    /** Returns the decision to apply: a probe whose dependency is still unavailable is paused again. */
-    private RowDecision reportToBreaker(RowDecision decision, Claim claim, boolean probe) {
-        if (decision instanceof RowDecision.Wait wait
-                && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE
-                && wait.errorDetails() != null) {
-            Duration retryAfter =
-                    Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
-            context.pauses().onUnavailable(claim, wait.errorDetails().message(), retryAfter, probe);
-            return probe ? new RowDecision.Pause(claim.name(), wait.errorDetails()) : decision;
-        }
-        if (!(decision instanceof RowDecision.ClaimAgain)) {
-            context.pauses().onResult(claim, probe, false);
-        }
-        return decision;
-    }
+    
 
     /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
     private void claimAgain(Connection connection, KeyBatch batch, RowDecision decision) {
         rollback(connection);
         if (decision instanceof RowDecision.ClaimAgain repeat) {
             claimer.refundIfConnected(connection, batch.current());
-            repeat(batch, repeat);
+            batch.repeat(repeat);
         } else {
-            ClaimState.of(batch.current()).unstamped = decision;
+            batch.state().postponeStamp(decision);
             batch.backOff(BackoffReason.LOST);
-        }
-    }
-
-    private static void repeat(KeyBatch batch, RowDecision.ClaimAgain repeat) {
-        if (repeat.reason() != BackoffReason.LOST) {
-            ClaimState.of(batch.current()).conflicts++;
-        }
-        batch.backOff(repeat.reason());
-    }
-
-    private void runExternal(RowTask task) {
-        ClaimState state = ClaimState.of(task);
-        ExternalRun run = Objects.requireNonNull(state.external);
-        // After an unexpected exception below, the lease expires and uses an attempt.
-        state.external = null;
-        ExternalHandler handler = (ExternalHandler) run.decision.handler();
-        Duration timeout = handler.timeout().orElse(channel.config().handlerTimeout());
-        HandlerOutcome outcome = invoker.callExternal(handler, run, timeout);
-        if (outcome.isSuccess()) {
-            run.failure = null;
-        } else {
-            RowDecision decision =
-                    channel.policy(run.claim, state.conflicts, timeout).afterRun(outcome, null);
-            run.failure = reportToBreaker(decision, run.claim, run.decision.probe());
-        }
-        run.started = true;
-        state.external = run;
-    }
-
-    private void stampExternal(Connection connection, KeyBatch batch) throws SQLException {
-        ClaimState state = ClaimState.of(batch.current());
-        ExternalRun run = Objects.requireNonNull(state.external);
-        Claim claim = run.convertToClaim(connection).orElse(null);
-        if (claim == null) {
-            connection.rollback();
-            state.external = null;
-            if (run.started) {
-                LOG.warn(
-                        "An external handler finished after its command was changed or taken"
-                                + " over by another worker; its result is discarded: rowId={} name={}",
-                        run.claim.id(),
-                        SafeText.of(run.claim.name()));
-            }
-            batch.backOff(run.started ? BackoffReason.FENCED : BackoffReason.LOST);
-        } else if (run.failure instanceof RowDecision.ClaimAgain repeat) {
-            connection.commit();
-            state.external = null;
-            repeat(batch, repeat);
-        } else if (run.failure != null) {
-            stamper.stamp(connection, batch, claim, run.failure);
-        } else if (!stamper.complete(connection, batch, claim, run.decision)) {
-            throw RowStamper.claimLost();
         }
     }
 
@@ -248,9 +193,23 @@ public final class RowWorker {
     }
 
     private void withConnection(KeyBatch batch, BatchAction action) {
+        if (batch.isExternal()) {
+            externalConnections.acquireUninterruptibly();
+            try {
+                withConnection(batch, Optional.empty(), action);
+            } finally {
+                externalConnections.release();
+            }
+        } else {
+            withConnection(batch, channel.handlers().handlers().transactions(), action);
+        }
+        // After the connection is returned: sending may block on the broker.
+        batch.report();
+    }
+
+    private void withConnection(KeyBatch batch, Optional<Transactions> manager, BatchAction action) {
         Connection connection;
         try {
-            Optional<Transactions> manager = channel.handlers().handlers().transactions();
             connection = manager.isPresent()
                     ? ManagedConnection.open(manager.get(), context.pool())
                     : context.pool().getConnection();
@@ -265,8 +224,6 @@ public final class RowWorker {
             batch.discardUnreported();
             backOff(batch, error);
         }
-        // After the connection is returned: sending may block on the broker.
-        batch.report();
     }
 
     /** A claim, a stamp or a commit has failed. That uses no attempt. */

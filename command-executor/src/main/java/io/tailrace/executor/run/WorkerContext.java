@@ -1,5 +1,10 @@
 package io.tailrace.executor.run;
 
+import java.util.Objects;
+import io.tailrace.executor.claim.Claim;
+import java.time.Duration;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.RowDecision;
 import com.zaxxer.hikari.HikariDataSource;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.metrics.ExecutorMetrics;
@@ -25,4 +30,28 @@ public record WorkerContext(
         PauseManager pauses,
         ReplySender replies,
         OutcomeLog log,
-        ExecutorMetrics metrics) {}
+        ExecutorMetrics metrics) {
+
+    /**
+     * Tells the circuit breaker of an unsuccessful run. Returns the decision to apply: a probe whose dependency is still
+     * unavailable is paused again.
+     */
+    RowDecision reportToBreaker(Claim claim, boolean probe, HandlerOutcome outcome, RowDecision decision) {
+        ErrorDetails error = decision.errorDetails();
+        String key = Objects.requireNonNullElseGet(claim.requireRow().orderingKey(), claim.id()::toString);
+        if (decision instanceof RowDecision.Wait wait && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE && error != null) {
+            Duration retryAfter = Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
+            pauses.onUnavailable(claim, key, error.message(), retryAfter, probe);
+            return probe ? new RowDecision.Pause(claim.name(), error) : decision;
+        }
+        if (outcome.isTimeout() && error != null) {
+            // The attempt stays used, also by a probe: the row itself may be what takes too long. So may its tenant, which
+            // must not pause the name for the others.
+            String tenant = claim.requireRow().origin().tenantId();
+            pauses.onUnavailable(claim, Objects.requireNonNullElse(tenant, key), error.message(), PauseManager.FAILED_PROBE_DELAY, probe);
+        } else if (!(decision instanceof RowDecision.ClaimAgain)) {
+            pauses.onResult(claim, probe, false);
+        }
+        return decision;
+    }
+}

@@ -1,5 +1,7 @@
 package io.tailrace.executor.webhook;
 
+import java.net.http.HttpTimeoutException;
+import io.tailrace.executor.run.NoAnswer;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.record.Bytes;
@@ -78,7 +80,7 @@ public final class WebhookHandler implements ExternalHandler {
     }
 
     @Override
-    public Result call(ExternalContext command) throws InterruptedException {
+    public Result call(ExternalContext command) throws InterruptedException, NoAnswer {
         byte[] body = command.payload().map(Bytes::array).orElse(new byte[0]);
         HttpResponse<DiscardedBody> response;
         try {
@@ -86,8 +88,11 @@ public final class WebhookHandler implements ExternalHandler {
         } catch (WebhookClient.NonPublicAddressException e) {
             return Result.rejected(String.valueOf(e.getMessage()));
         } catch (WebhookClient.NoResponseException sent) {
-            return Result.failure("the request to %s was sent but got no valid response (%s)"
-                    .formatted(client.host(), sent.getMessage()));
+            String problem = "the request to %s was sent but got no valid response (%s)".formatted(client.host(), sent.getMessage());
+            if (sent.getCause() instanceof HttpTimeoutException) {
+                throw new NoAnswer(problem);
+            }
+            return Result.failure(problem);
         } catch (IOException down) {
             // The exception message may quote a secret from the URL.
             return Result.unavailable(

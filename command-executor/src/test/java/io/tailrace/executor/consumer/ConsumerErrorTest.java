@@ -1,5 +1,6 @@
 package io.tailrace.executor.consumer;
 
+import io.tailrace.executor.queue.WorkerCounts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -31,7 +32,7 @@ class ConsumerErrorTest {
                 null);
         ExecutorMetrics metrics = new ExecutorMetrics(new SimpleMeterRegistry(), "default", "commands", 1);
 
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(1);
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false);
                 ExecutorConsumer consumer = new ExecutorConsumer(config, spec, queues, metrics)) {
             consumer.start();
 

@@ -84,7 +84,7 @@ class MetricNamesTest {
     void theReferenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "commands", 1);
-        metrics.registerBusyWorkers(() -> 0);
+        metrics.registerBusyWorkers(() -> 0, () -> 0);
         metrics.registerConsuming(() -> true);
         metrics.registerStuckHandlers(() -> 2);
         metrics.intakeRestarted();

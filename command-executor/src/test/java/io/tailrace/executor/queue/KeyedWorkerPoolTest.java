@@ -25,13 +25,11 @@ class KeyedWorkerPoolTest {
         CountDownLatch others = new CountDownLatch(2);
         CountDownLatch go = new CountDownLatch(1);
         Map<Long, Boolean> suspects = new ConcurrentHashMap<>();
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(3, Duration.ofMillis(100))) {
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(3, false), name -> false, Duration.ofMillis(100))) {
             PartitionAssignment slow = assignment(0);
             PartitionAssignment other = assignment(1);
             queues.startIsolation(other);
             queues.startIsolation(slow);
-            queues.submit(slow, List.of(row(slow, 1), row(slow, 2)));
-            queues.submit(other, List.of(row(other, 3)));
             queues.start(
                     queue -> {
                         long offset = queue.head().record().offset();
@@ -45,6 +43,8 @@ class KeyedWorkerPoolTest {
                         return Duration.ZERO;
                     },
                     dropped -> {});
+            queues.submit(slow, List.of(row(slow, 1), row(slow, 2)));
+            queues.submit(other, List.of(row(other, 3)));
             assertThat(others.await(20, TimeUnit.SECONDS)).as("%s", suspects).isTrue();
             assertThat(suspects)
                     .as("each partition has its own isolation timeout")

@@ -13,6 +13,7 @@ import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.LongStream;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import net.jqwik.api.ForAll;
@@ -22,14 +23,16 @@ import org.junit.jupiter.api.Test;
 
 class OffsetTrackerTest {
 
+    private static final Flow FLOW = new Flow("ship", null);
+
     private final Queue<Long> queued = new ArrayDeque<>();
 
     @Test
     void commitsOffsetOfFirstUnsettledRecord() {
         OffsetTracker tracker = from(3);
         assertThat(tracker.commitMetadata()).isEqualTo(new OffsetMetadata(true, 3, 3, List.of()));
-        assertThat(tracker.offer(3, "a", 1)).isTrue();
-        assertThat(tracker.offer(7, "b", 1)).isTrue(); // markers of transactions have offsets too
+        assertThat(tracker.offer(3, "a", FLOW, 1)).isTrue();
+        assertThat(tracker.offer(7, "b", FLOW, 1)).isTrue(); // markers of transactions have offsets too
         tracker.settle(7);
         assertThat(tracker.commitMetadata()).isEqualTo(new OffsetMetadata(true, 3, 8, List.of(3L)));
         tracker.settle(3);
@@ -43,7 +46,7 @@ class OffsetTrackerTest {
         OffsetTracker tracker = from(0);
         for (int offset = 0; offset < 1000; offset++) {
             boolean slow = offset % 2 == 0;
-            assertThat(tracker.offer(offset, slow ? "slow" : (Object) offset, 1))
+            assertThat(tracker.offer(offset, slow ? "slow" : (Object) offset, FLOW, 1))
                     .isEqualTo(!slow || offset < 2 * OffsetTracker.MAX_ROWS_PER_KEY);
             if (!slow) {
                 tracker.settle(offset);
@@ -61,29 +64,27 @@ class OffsetTrackerTest {
         }
         long from = 2 * OffsetTracker.MAX_ROWS_PER_KEY;
         assertThat(tracker.nextSeek()).hasValue(from);
-        assertThat(tracker.offer(from, "slow", 1)).isTrue();
-        assertThat(tracker.offer(from + 1, from + 1, 1)).isFalse();
+        assertThat(tracker.offer(from, "slow", FLOW, 1)).isTrue();
+        assertThat(tracker.offer(from + 1, from + 1, FLOW, 1)).isFalse();
     }
 
     /** Large rows exhaust the heap long before the row limit is reached. */
     @Test
-    void limitsBytesPerPartitionAndPerKey() {
+    void limitsBytesPerKey() {
         long limit = 100;
         OffsetTracker tracker = new OffsetTracker(OffsetMetadata.offsetOnly(0), () -> limit);
-        assertThat(tracker.offer(0, "large", 1_000))
+        assertThat(tracker.offer(0, "large", FLOW, 1_000))
                 .as("a key's first row is always accepted")
                 .isTrue();
-        assertThat(tracker.isFull()).isTrue();
-        assertThat(tracker.hasRoom()).isFalse();
+        assertThat(tracker.queuedBytes()).isEqualTo(1_000);
         tracker.settle(0);
-        assertThat(tracker.hasRoom()).isTrue();
         int queued = 0;
         for (int offset = 1; offset <= 20; offset++) {
-            queued += tracker.offer(offset, "slow", 5) ? 1 : 0;
+            queued += tracker.offer(offset, "slow", FLOW, 5) ? 1 : 0;
         }
         assertThat(queued).isEqualTo(4);
-        assertThat(tracker.isFull()).isFalse();
-        assertThat(tracker.offer(21, "other", 5)).isTrue();
+        assertThat(tracker.queuedBytes()).isEqualTo(20);
+        assertThat(tracker.offer(21, "other", FLOW, 5)).isTrue();
         tracker.settle(1);
         assertThat(tracker.nextSeek()).isEmpty();
         tracker.settle(2);
@@ -91,13 +92,38 @@ class OffsetTrackerTest {
     }
 
     @Test
-    void dividesHeapBudgetEquallyAmongPartitions() {
-        QueueMemoryBudget budget = new QueueMemoryBudget(1200);
-        assertThat(budget.bytesPerPartition()).isEqualTo(1200);
-        budget.adjustPartitionCount(12);
-        assertThat(budget.bytesPerPartition()).isEqualTo(100);
-        budget.adjustPartitionCount(-10);
-        assertThat(budget.bytesPerPartition()).isEqualTo(600);
+    void backlogTakesCommonBudgetButNotReserveOfOthers() {
+        QueueMemoryBudget budget = new QueueMemoryBudget(1600);
+        PartitionAssignment busy = new PartitionAssignment(new TopicPartition("t", 0), from(0));
+        PartitionAssignment other = new PartitionAssignment(new TopicPartition("t", 1), from(0));
+        other.offsetTracker().offer(0, 0, FLOW, 100);
+        busy.offsetTracker().offer(0, 0, FLOW, 1299);
+        assertThat(List.of(budget.update(other), budget.update(busy))).containsOnly(true);
+        assertThat(budget.bytesPerPartition()).isEqualTo(800);
+
+        busy.offsetTracker().offer(1, 1, FLOW, 1);
+        assertThat(budget.update(busy)).isFalse();
+        assertThat(budget.update(other)).isTrue();
+        other.offsetTracker().offer(1, 1, FLOW, 200);
+        assertThat(budget.update(other)).isFalse();
+
+        budget.remove(busy);
+        assertThat(budget.update(other)).isTrue();
+    }
+
+    @Test
+    void rereadEndsAtLastDeferredRow() {
+        OffsetTracker tracker = from(0);
+        int last = OffsetTracker.MAX_ROWS_PER_KEY;
+        for (int offset = 0; offset < 1000; offset++) {
+            tracker.offer(offset, offset <= last ? "hot" : (Object) offset, FLOW, 1);
+        }
+        LongStream.range(0, last).forEach(tracker::settle);
+
+        assertThat(tracker.nextSeek()).hasValue(last);
+        assertThat(tracker.offer(last, "hot", FLOW, 1)).isTrue();
+        assertThat(tracker.nextSeek()).hasValue(1000);
+        assertThat(tracker.offer(1000, "hot", FLOW, 1)).isTrue();
     }
 
     /** Both keys have deferred rows, but only the hot key has room. */
@@ -114,7 +140,7 @@ class OffsetTrackerTest {
                 && (next < end || tracker.unsettledCount() > OffsetTracker.MAX_ROWS_PER_KEY)) {
             for (int i = 0; i < 100 && next < end; i++, next++, reads++) {
                 Object key = next < slow ? "slow" : next < slow + others ? (Object) next : "hot";
-                if (tracker.offer(next, key, 1) && !key.equals("slow")) {
+                if (tracker.offer(next, key, FLOW, 1) && !key.equals("slow")) {
                     queued.add(next);
                 }
             }
@@ -140,12 +166,12 @@ class OffsetTrackerTest {
         assertThat(waysPastIt).allSatisfy(wayPastIt -> {
             OffsetTracker tracker =
                     new OffsetTracker(new OffsetMetadata(false, 10, 20, List.of(10L, 12L)), () -> Long.MAX_VALUE);
-            assertThat(tracker.offer(10, "a", 1)).isTrue();
-            assertThat(tracker.offer(11, "finished", 1)).isFalse();
+            assertThat(tracker.offer(10, "a", FLOW, 1)).isTrue();
+            assertThat(tracker.offer(11, "finished", FLOW, 1)).isFalse();
             wayPastIt.accept(tracker);
             assertThat(tracker.nextSeek()).isEmpty();
-            assertThat(tracker.offer(15, "b", 1)).isTrue();
-            assertThat(tracker.offer(16, "a", 1)).isTrue();
+            assertThat(tracker.offer(15, "b", FLOW, 1)).isTrue();
+            assertThat(tracker.offer(16, "a", FLOW, 1)).isTrue();
             assertThat(tracker.commitMetadata()).isEqualTo(new OffsetMetadata(true, 10, 17, List.of(10L, 15L)));
         });
     }
@@ -219,7 +245,7 @@ class OffsetTrackerTest {
                             topic.tailMap(next).entrySet())
                     .stream().limit(limit).toList()) {
                 next = row.getKey() + 1;
-                if (tracker.offer(row.getKey(), row.getValue(), 1)) {
+                if (tracker.offer(row.getKey(), row.getValue(), FLOW, 1)) {
                     assertThat(queued.put(row.getKey(), row.getValue())).isNull();
                 }
             }
@@ -308,7 +334,7 @@ class OffsetTrackerTest {
     private static void poll(PartitionAssignment assignment, long... offsets) {
         assignment.recordPoll(offsets[0]);
         for (long offset : offsets) {
-            assignment.offsetTracker().offer(offset, offset, 1);
+            assignment.offsetTracker().offer(offset, offset, FLOW, 1);
         }
     }
 }

@@ -15,6 +15,13 @@ public final class Daemons {
         return thread;
     }
 
+    /** Like {@link #thread}, but the thread does not inherit the caller's {@link InheritableThreadLocal} values. */
+    public static Thread threadWithoutLocals(String name, Runnable task) {
+        Thread thread = new Thread(null, task, name, 0, false);
+        thread.setDaemon(true);
+        return thread;
+    }
+
     public static Thread start(String name, Runnable task) {
         Thread thread = thread(name, task);
         thread.start();

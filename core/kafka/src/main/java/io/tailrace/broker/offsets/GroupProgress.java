@@ -1,5 +1,6 @@
 package io.tailrace.broker.offsets;
 
+import org.apache.kafka.clients.admin.OffsetSpec;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
@@ -74,6 +75,19 @@ public record GroupProgress(Map<TopicPartition, OffsetMetadata> partitions) {
     /** Returns the offsets below which all records were read. An executor may still be working on some of them. */
     public Map<TopicPartition, Long> readUpTo() {
         return offsets(OffsetMetadata::readUpTo);
+    }
+
+    /**
+     * Whether an executor has read past a backlog with more keys than its offsets can list. Its successor would check some
+     * finished rows again, so they must stay in their table.
+     */
+    public boolean hasUnlistedRows(Admin admin) {
+        Map<TopicPartition, Long> ends = offsets(OffsetMetadata::knownUpTo);
+        ends.entrySet().removeAll(readUpTo().entrySet());
+        // The offset of a topic that the group no longer reads never advances, but its records expire.
+        return !ends.isEmpty()
+                && AdminCalls.listOffsets(admin, ends.keySet(), OffsetSpec.earliest()).entrySet().stream()
+                        .anyMatch(start -> start.getValue() < ends.getOrDefault(start.getKey(), 0L));
     }
 
     private Map<TopicPartition, Long> offsets(ToLongFunction<OffsetMetadata> offset) {

@@ -1,5 +1,6 @@
 package io.tailrace.broker.offsets;
 
+import java.util.stream.Stream;
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.broker.store.UnusableStateException;
@@ -18,11 +19,15 @@ import java.util.List;
  * @param offset the offset of the first unfinished row
  * @param readUpTo all rows below this offset are finished, except those covered by {@code unfinished}
  * @param unfinished ascending offsets of the first unfinished row of each key, and of all unfinished rows without a key
+ * @param beyond what is known about the rows from {@code readUpTo} on
  */
-public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Long> unfinished) {
+public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Long> unfinished, FlowProgress beyond) {
 
     /** Below Kafka's default {@code offset.metadata.max.bytes} of 4096. */
     public static final int MAX_CHARS = 4000;
+
+    /** No more unfinished rows fit into {@link #MAX_CHARS}, since each takes at least a byte. */
+    public static final int MAX_LISTED = MAX_CHARS / 4 * 3;
 
     /** A commit is a single batch, which brokers limit to 1 MiB by default, including keys and offsets. */
     private static final int MAX_CHARS_PER_COMMIT = 500_000;
@@ -35,12 +40,24 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
     /** Precedes each tag after the encoded progress: a subscription's patterns, and last a hash of the topic id. */
     public static final String TOPIC_TAG = "@";
 
+    /** Not a character of Base64, so a release that knows no {@link FlowProgress} takes only the offset. */
+    private static final String BEYOND = "~";
+
     private static final int VARINT_BITS = 7;
 
     private static final int MAX_VARINT_BYTES = 10;
 
     public OffsetMetadata {
         unfinished = List.copyOf(unfinished);
+    }
+
+    public OffsetMetadata(boolean owned, long offset, long readUpTo, List<Long> unfinished) {
+        this(owned, offset, readUpTo, unfinished, FlowProgress.NONE);
+    }
+
+    /** The offset up to which the next owner may skip rows. */
+    public long knownUpTo() {
+        return Math.max(readUpTo, beyond.end());
     }
 
     /** Returns the maximum metadata length when this many partitions are committed together. */
@@ -54,14 +71,27 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
     }
 
     public OffsetMetadata owned(boolean isOwned) {
-        return new OffsetMetadata(isOwned, offset, readUpTo, unfinished);
+        return new OffsetMetadata(isOwned, offset, readUpTo, unfinished, beyond);
     }
 
     /**
      * Encodes the ownership prefix, followed by the offset deltas as varints in Base64. Trailing offsets that do not
-     * fit are dropped, so the next owner checks those rows again.
+     * fit are dropped, and the {@link FlowProgress} is appended in their stead.
      */
     public String encode(int maxChars) {
+        String list = encodeList(maxChars);
+        if (beyond.end() <= offset || parse(offset, list).readUpTo() >= beyond.end()) {
+            return list;
+        }
+        return Stream.of(beyond, beyond.withEmptyRange())
+                .map(progress -> BEYOND + base64(progress.encode()))
+                .filter(text -> OWNED.length() + text.length() <= maxChars)
+                .findFirst()
+                .map(text -> encodeList(maxChars - text.length()) + text)
+                .orElse(list);
+    }
+
+    private String encodeList(int maxChars) {
         String state = owned ? OWNED : FREE;
         // Base64 needs four characters for three bytes. Reserve a full varint for the first number, which depends on
         // the truncation.
@@ -86,7 +116,15 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
                 .writeVarlong(until - offset)
                 .writeRaw(deltas.toBytes())
                 .toBytes();
-        return state + Base64.getUrlEncoder().withoutPadding().encodeToString(all.array());
+        return state + base64(all);
+    }
+
+    private static String base64(Bytes bytes) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
+    }
+
+    private static ByteReader reader(String base64) {
+        return new ByteReader(Bytes.of(Base64.getUrlDecoder().decode(base64)), () -> "the offset metadata is corrupt");
     }
 
     /** Parses committed metadata. Never throws: malformed text yields no progress beyond the offset. */
@@ -96,9 +134,8 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
             return offsetOnly(offset);
         }
         try {
-            String encoded = text.split(TOPIC_TAG, 2)[0].substring(OWNED.length());
-            Bytes bytes = Bytes.of(Base64.getUrlDecoder().decode(encoded));
-            ByteReader numbers = new ByteReader(bytes, () -> "the offset metadata is corrupt");
+            String[] parts = text.split(TOPIC_TAG, 2)[0].substring(OWNED.length()).split(BEYOND, 2);
+            ByteReader numbers = reader(parts[0]);
             long readUpTo = numbers.isAtEnd() ? offset : offset + numbers.readVarlong();
             List<Long> unfinished = new ArrayList<>();
             long current = offset;
@@ -106,7 +143,8 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
                 current += numbers.readVarlong();
                 unfinished.add(current);
             }
-            return new OffsetMetadata(owned, offset, readUpTo, unfinished);
+            FlowProgress beyond = parts.length == 1 ? FlowProgress.NONE : FlowProgress.read(reader(parts[1]));
+            return new OffsetMetadata(owned, offset, readUpTo, unfinished, beyond);
         } catch (IllegalArgumentException | UnusableStateException e) {
             return offsetOnly(offset).owned(owned);
         }

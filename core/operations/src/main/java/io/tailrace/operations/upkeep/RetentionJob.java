@@ -1,5 +1,6 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
@@ -222,6 +223,13 @@ final class RetentionJob {
                     LOG.warn(
                             "Finished rows are not deleted until consumer group {} has caught up:"
                                     + " its offsets expired, so it needs them to recognize work already done",
+                            checkpoint.group());
+                    return true;
+                }
+                if (GroupProgress.read(admin, checkpoint.group()).hasUnlistedRows(admin)) {
+                    LOG.warn(
+                            "Finished rows are not deleted until consumer group {} has worked off its backlog:"
+                                    + " after a restart it would need them to recognize work already done",
                             checkpoint.group());
                     return true;
                 }

@@ -1,0 +1,76 @@
+package io.tailrace.executor.consumer;
+
+import java.util.function.LongSupplier;
+import java.util.ArrayList;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.queue.KeyedWorkerPool;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
+import io.tailrace.executor.queue.OffsetTracker;
+import io.tailrace.executor.queue.PartitionAssignment;
+import io.tailrace.executor.queue.QueuedRecord;
+/** Decodes polled records, registers them with their partition's offset tracker, and queues them. Consumer thread only. */
+final class RecordIntake {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ExecutorConsumer.class);
+
+    /** A partition's further rows are a backlog, and are packed. More than one key may queue. */
+    private static final int MAX_UNPACKED_ROWS = 250;
+
+    private final DueRecordDecoder decoder;
+    private final KeyedWorkerPool queues;
+    private final ExecutorMetrics metrics;
+    private @Nullable RecordPacker packer;
+
+    RecordIntake(DueRecordDecoder decoder, KeyedWorkerPool queues, ExecutorMetrics metrics) {
+        this.decoder = decoder;
+        this.queues = queues;
+        this.metrics = metrics;
+    }
+
+    /** @param lag how many offsets of the partition follow these records */
+    void enqueue(PartitionAssignment assignment, List<ConsumerRecord<byte[], byte[]>> records, LongSupplier lag) {
+        assignment.recordEnd(() -> records.get(records.size() - 1).offset() + 1 + lag.getAsLong());
+        OffsetTracker tracker = assignment.offsetTracker();
+        List<QueuedRecord> due = new ArrayList<>(records.size());
+        assignment.recordPoll(records.get(0).offset());
+        for (ConsumerRecord<byte[], byte[]> record : records) {
+            if (!decoder.accepts(record)) {
+                tracker.skip(record.offset());
+                continue;
+            }
+            try {
+                QueuedRecord row = decode(assignment, record);
+                if (tracker.offer(row.offset(), row.queueKey(), row.flow(), row.heapBytes())) {
+                    due.add(row);
+                }
+            } catch (DueRecordDecoder.MalformedRecordException error) {
+                if (tracker.skip(record.offset())) {
+                    LOG.error(
+                            "Skipping malformed record {}@{} (Kafka partition@offset); no handler runs for it: {}",
+                            assignment.partition(),
+                            record.offset(),
+                            error.getMessage());
+                    metrics.recordUnreadable();
+                }
+            }
+        }
+        queues.submit(assignment, due);
+    }
+
+    private QueuedRecord decode(PartitionAssignment assignment, ConsumerRecord<byte[], byte[]> record)
+            throws DueRecordDecoder.MalformedRecordException {
+        DueRecord row = decoder.decode(record);
+        if (assignment.offsetTracker().unsettledCount() < MAX_UNPACKED_ROWS) {
+            return row;
+        }
+        if (packer == null) {
+            packer = new RecordPacker(decoder, row.headers());
+        }
+        return packer.pack(assignment.partition(), record, row);
+    }
+}

@@ -1,0 +1,18 @@
+package io.tailrace.executor.queue;
+
+/** A due record in the form in which it waits for a worker. Immutable. */
+public interface QueuedRecord {
+
+    long offset();
+
+    /** Equal for rows that must run in order: the ordering key, or the offset for an unkeyed row. A consumer reads one source. */
+    Object queueKey();
+
+    /** The flow according to the record's headers. */
+    Flow flow();
+
+    /** Estimates the heap that this record takes while it waits, with its entries in the queue. */
+    long heapBytes();
+
+    DueRecord unpack();
+}

@@ -1,0 +1,200 @@
+package io.tailrace.executor.queue;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.Set;
+import io.tailrace.executor.queue.WorkerCounts.Room;
+
+/**
+ * Decides which of the keys that could run gets the next worker.
+ *
+ * <p>Names share the workers' time equally, the {@linkplain Line lines} of a name share its time equally, and the keys of a
+ * line take turns. A name or line is forgotten when it has nothing to run. Not thread-safe.
+ */
+final class ReadyKeys {
+
+    /** A run that takes longer counts as slow. Other rows wait this long before they get a spare worker. */
+    static final Duration SLOW_RUN = Duration.ofMillis(100);
+
+    /** Separates keys that would hold up the others of their flow. */
+    enum Kind {
+        NORMAL,
+        /** The key's previous run was slow. */
+        SLOW,
+        /** The key's head may have crashed the partition's previous owner. */
+        SUSPECT
+    }
+
+    /** Tells for which rows of a name a worker is free. */
+    interface Capacity {
+        Room room(int running, int runningOfName, boolean hasSlowRun);
+    }
+
+    /** The ready keys of one flow and kind, in the order of their turns. */
+    static final class Line extends FairQueue.Member {
+        final LineId id;
+        private final Name name;
+        private final Deque<KeyQueue> keys = new ArrayDeque<>(1);
+
+        private Line(LineId id, Name name) {
+            this.id = id;
+            this.name = name;
+        }
+    }
+
+    record LineId(Flow flow, Kind kind) {}
+
+    private static final class Name extends FairQueue.Member {
+        private final FairQueue<Line> waiting = new FairQueue<>();
+        private int lines;
+    }
+
+    /** A key's time with a worker. */
+    record Turn(KeyQueue queue, RowTask head, Line line, long startNanos, long nameCharge, long lineCharge) {
+        boolean isSlow(long now) {
+            return now - startNanos > SLOW_RUN.toNanos();
+        }
+    }
+
+    private final Capacity capacity;
+    private final Set<Scope> suspended;
+    private final Map<String, Name> names = new HashMap<>();
+    private final Map<LineId, Line> lines = new HashMap<>();
+    private final FairQueue<Name> waiting = new FairQueue<>();
+
+    /** Oldest first. */
+    private final Set<Turn> running = new LinkedHashSet<>();
+
+    /** @param suspended a live view; call {@link #onSuspensionChanged} after each change */
+    ReadyKeys(Capacity capacity, Set<Scope> suspended) {
+        this.capacity = capacity;
+        this.suspended = suspended;
+    }
+
+    /** @param keepsPlace whether the key goes to the front of its line, because it could not use its turn */
+    void add(KeyQueue queue, Kind kind, boolean keepsPlace) {
+        Line line = lines.computeIfAbsent(new LineId(queue.flow(), kind), id -> {
+            Name name = names.computeIfAbsent(id.flow().name(), any -> new Name());
+            name.lines++;
+            return new Line(id, name);
+        });
+        if (keepsPlace) {
+            line.keys.addFirst(queue);
+        } else {
+            line.keys.addLast(queue);
+        }
+        update(line);
+    }
+
+    /** Starts the next turn. Returns null if no key that may start has a free worker. */
+    @Nullable
+    Turn next(long now, Predicate<Line> mayStart) {
+        boolean hasSlowRun = !running.isEmpty() && running.iterator().next().isSlow(now);
+        for (Name name : waiting) {
+            Room room = capacity.room(running.size(), name.running(), hasSlowRun);
+            if (room == Room.NONE) {
+                continue;
+            }
+            for (Line line : name.waiting) {
+                if ((room == Room.ANY || line.running() == 0) && mayStart.test(line)) {
+                    return start(line, now);
+                }
+            }
+        }
+        return null;
+    }
+
+    private Turn start(Line line, long now) {
+        KeyQueue queue = line.keys.removeFirst();
+        Turn turn = new Turn(queue, queue.acquire(), line, now, waiting.start(line.name), line.name.waiting.start(line));
+        running.add(turn);
+        update(line);
+        return turn;
+    }
+
+    /** Ends a turn. Add its key again first, or a line with only that key would forget the time that it has used. */
+    void finish(Turn turn, long now) {
+        Line line = turn.line();
+        running.remove(turn);
+        waiting.finish(line.name, turn.nameCharge(), now - turn.startNanos());
+        line.name.waiting.finish(line, turn.lineCharge(), now - turn.startNanos());
+        update(line);
+    }
+
+    /** Offers the leading keys of the next {@code limit} lines, except suspects, and removes those that the borrower takes. */
+    void lend(int limit, Predicate<KeyQueue> borrower) {
+        List<Line> asked = new ArrayList<>();
+        int left = limit;
+        for (Iterator<Name> name = waiting.iterator(); left > 0 && name.hasNext(); ) {
+            for (Iterator<Line> each = name.next().waiting.iterator(); left > 0 && each.hasNext(); left--) {
+                Line line = each.next();
+                asked.add(line);
+                while (line.id.kind() != Kind.SUSPECT && !line.keys.isEmpty() && borrower.test(line.keys.getFirst())) {
+                    line.keys.removeFirst();
+                }
+            }
+        }
+        asked.forEach(this::update);
+    }
+
+    /** Removes the matching keys, and returns them in the order of each line. */
+    List<KeyQueue> remove(Predicate<LineId> ofLines, Predicate<KeyQueue> isRemoved) {
+        List<KeyQueue> removed = new ArrayList<>();
+        for (Line line : lines.values().stream().filter(each -> ofLines.test(each.id)).toList()) {
+            line.keys.stream().filter(isRemoved).forEach(removed::add);
+            line.keys.removeIf(isRemoved);
+            update(line);
+        }
+        return removed;
+    }
+
+    void onSuspensionChanged(Scope scope) {
+        if (scope instanceof Scope.OfFlow one) {
+            for (Kind kind : Kind.values()) {
+                Optional.ofNullable(lines.get(new LineId(one.flow(), kind))).ifPresent(this::update);
+            }
+        } else {
+            Optional.ofNullable(names.get(scope.name())).ifPresent(name -> update(scope.name(), name));
+        }
+    }
+
+    /** Whether a key waits for nothing but a worker, or for its turn as a suspect. */
+    boolean hasWaiting() {
+        return !waiting.isEmpty();
+    }
+
+    int running() {
+        return running.size();
+    }
+
+    private void update(Line line) {
+        Flow flow = line.id.flow();
+        line.name.waiting.setWaiting(line, !line.keys.isEmpty() && !isSuspended(new Scope.OfFlow(flow)));
+        if (line.keys.isEmpty() && line.running() == 0) {
+            lines.remove(line.id);
+            line.name.lines--;
+        }
+        update(flow.name(), line.name);
+    }
+
+    private void update(String text, Name name) {
+        waiting.setWaiting(name, !name.waiting.isEmpty() && !isSuspended(new Scope.OfName(text)));
+        if (name.lines == 0) {
+            names.remove(text);
+        }
+    }
+
+    private boolean isSuspended(Scope scope) {
+        return !suspended.isEmpty() && suspended.contains(scope);
+    }
+}

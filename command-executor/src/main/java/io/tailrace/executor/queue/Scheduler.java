@@ -1,0 +1,124 @@
+package io.tailrace.executor.queue;
+
+import java.util.HashSet;
+import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
+import java.util.Set;
+import io.tailrace.executor.queue.ReadyKeys.Kind;
+import io.tailrace.executor.queue.ReadyKeys.Turn;
+
+/**
+ * Decides which key runs next. It has neither threads nor a clock; {@link KeyedWorkerPool} carries out its decisions.
+ *
+ * <p>Transactional and external handlers have separate workers, so each kind has its own {@link ReadyKeys}. External
+ * handlers are never suspects, because their lease already counts a crash. Not thread-safe.
+ */
+final class Scheduler {
+
+    private final Set<Scope> suspended = new HashSet<>();
+    private final Predicate<String> isExternal;
+    private final ReadyKeys transactional;
+    private final ReadyKeys external;
+    private final CrashIsolation isolation;
+
+    /** @param isExternal tests whether a name has an external handler */
+    Scheduler(WorkerCounts workers, Predicate<String> isExternal) {
+        this.isExternal = isExternal;
+        this.transactional = new ReadyKeys(workers::forTransactional, suspended);
+        this.external = new ReadyKeys(workers::forExternal, suspended);
+        this.isolation = new CrashIsolation(workers.regular());
+    }
+
+    /** Lets a key with at least one row wait for its turn. */
+    void add(KeyQueue queue) {
+        add(queue, Kind.NORMAL, false);
+    }
+
+    /** Such a key has had its wait in the line, and may have a result to stamp. */
+    void addAfterBackoff(KeyQueue queue) {
+        add(queue, Kind.NORMAL, true);
+    }
+
+    private void add(KeyQueue queue, Kind kind, boolean keepsPlace) {
+        ReadyKeys keys = keysOf(queue.flow().name());
+        keys.add(queue, keys == transactional && isolation.suspects(queue) ? Kind.SUSPECT : kind, keepsPlace);
+    }
+
+    /** Starts the next turn; null if no key can have one now. That can change by the passing of time alone. */
+    @Nullable
+    Turn next(long now) {
+        Turn turn = transactional.next(now, line -> isolation.mayStart(line, now));
+        if (turn == null) {
+            turn = external.next(now, any -> true);
+        }
+        if (turn != null) {
+            isolation.onStarted(turn);
+        }
+        return turn;
+    }
+
+    /** @param isReady whether the key has a row that could run at once */
+    void finish(Turn turn, boolean isReady, long now) {
+        if (isolation.onFinished(turn)) {
+            regroupSuspects(turn.line().id::equals);
+        }
+        if (isReady) {
+            add(turn.queue(), turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL, !turn.head().finished);
+        }
+        keysOf(turn.line().id.flow().name()).finish(turn, now);
+    }
+
+    /** See {@link ReadyKeys#lend}. Only transactional handlers can share a transaction. */
+    void lend(int limit, Predicate<KeyQueue> borrower) {
+        transactional.lend(limit, borrower);
+    }
+
+    void remove(Predicate<KeyQueue> isRemoved) {
+        transactional.remove(any -> true, isRemoved);
+        external.remove(any -> true, isRemoved);
+    }
+
+    void setSuspended(Scope scope, boolean isSuspended) {
+        if (isSuspended ? suspended.add(scope) : suspended.remove(scope)) {
+            keysOf(scope.name()).onSuspensionChanged(scope);
+        }
+    }
+
+    void beginIsolation(PartitionAssignment assignment) {
+        isolation.begin(assignment);
+    }
+
+    /** See {@link CrashIsolation#onArrival}. */
+    boolean beginsTimeLimit(RowTask arriving) {
+        return isolation.onArrival(arriving);
+    }
+
+    void endIsolation(PartitionAssignment assignment, Set<Flow> flows) {
+        isolation.onTimeLimit(assignment, flows);
+        regroupSuspects(line -> line.kind() == Kind.SUSPECT && flows.contains(line.flow()));
+    }
+
+    void onRevoked(PartitionAssignment assignment) {
+        isolation.forget(assignment);
+    }
+
+    private void regroupSuspects(Predicate<ReadyKeys.LineId> ofLines) {
+        transactional.remove(ofLines, queue -> !isolation.suspects(queue)).forEach(this::add);
+    }
+
+    boolean hasWaiting() {
+        return transactional.hasWaiting() || external.hasWaiting();
+    }
+
+    int running() {
+        return transactional.running() + external.running();
+    }
+
+    int runningExternal() {
+        return external.running();
+    }
+
+    private ReadyKeys keysOf(String name) {
+        return isExternal.test(name) ? external : transactional;
+    }
+}

@@ -1,0 +1,61 @@
+package io.tailrace.executor.queue;
+
+/**
+ * How many handlers of a channel run at the same time.
+ *
+ * <p>A running handler cannot be asked to make room, and nobody knows beforehand which one will hang. So some workers
+ * are spare: they are used only while a run is slow, and only for rows that have nothing in common with a running one.
+ *
+ * @param regular the workers for any transactional handler
+ * @param spare further workers for transactional handlers
+ * @param external the workers that each name with an external handler has for itself
+ */
+public record WorkerCounts(int regular, int spare, int external) {
+
+    /** Bounds the threads, if many receivers hang at once. */
+    private static final int BUSY_EXTERNAL_NAMES = 32;
+
+    /** The rows for which a worker is free. */
+    enum Room {
+        ANY,
+        /** Those of a {@linkplain ReadyKeys.Line line} with nothing running. */
+        IDLE_LINE,
+        NONE
+    }
+
+    /**
+     * @param workers the configured number
+     * @param usesApplicationPool whether handlers take their connections from the application. That pool is known to
+     *     suffice only for the configured number, so the spare workers are part of it
+     */
+    public static WorkerCounts of(int workers, boolean usesApplicationPool) {
+        return usesApplicationPool
+                ? new WorkerCounts(workers - workers / 4, workers / 4, workers)
+                : new WorkerCounts(workers, workers / 2, workers);
+    }
+
+    /** The connections on which external handlers are leased and stamped. They hold none while they run. */
+    public int externalConnections() {
+        return Math.max(1, external / 2);
+    }
+
+    /** The most connections that all workers use together. */
+    public int connections() {
+        return regular + spare + externalConnections();
+    }
+
+    /** Half of the spare workers are kept for other names, because a name that hangs does so for all its tenants. */
+    Room forTransactional(int running, int runningOfName, boolean hasSlowRun) {
+        return room(running, regular, !hasSlowRun ? 0 : runningOfName == 0 ? spare : spare / 2);
+    }
+
+    Room forExternal(int running, int runningOfName, boolean hasSlowRun) {
+        return running >= BUSY_EXTERNAL_NAMES * external
+                ? Room.NONE
+                : room(runningOfName, external, hasSlowRun ? external / 2 : 0);
+    }
+
+    private static Room room(int running, int regular, int spare) {
+        return running < regular ? Room.ANY : running < regular + spare ? Room.IDLE_LINE : Room.NONE;
+    }
+}

@@ -1,0 +1,100 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.executor.claim.Claim;
+import java.sql.Connection;
+import java.time.Duration;
+import io.tailrace.executor.handler.ExternalHandler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
+import io.tailrace.executor.claim.RowDecision;
+import java.sql.SQLException;
+import io.tailrace.contract.SafeText;
+import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+
+/**
+ * Runs an external handler in three steps: a transaction leases the row, the handler runs without a connection, and
+ * another transaction stamps its result. {@link ExternalRun} lists the crash points. Thread-safe.
+ */
+final class ExternalRunner {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ExternalRunner.class);
+
+    /** Returns a lease whose commit was in doubt, without using an attempt. */
+    private static final RowDecision NOT_CALLED = new RowDecision.ClaimAgain(BackoffReason.LOST);
+
+    private final WorkerContext context;
+    private final HandlerInvoker invoker;
+    private final RowStamper stamper;
+
+    ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper stamper) {
+        this.context = context;
+        this.invoker = invoker;
+        this.stamper = stamper;
+    }
+
+    /** Commits the claim's transaction. */
+    void lease(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler decision) throws SQLException {
+        // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
+        batch.state().lease(new ExternalRun(connection, context, claim, decision));
+        connection.commit();
+        batch.onCommit(false);
+    }
+
+    void call(ClaimState state) {
+        ExternalRun run = state.require(ClaimState.Leased.class).run();
+        try {
+            state.recordCall(failureOfCall(run, state.conflicts()));
+        } catch (RuntimeException | Error bug) {
+            // The effect may have happened, so the lease is left to expire, which uses an attempt.
+            state.dropLease();
+            throw bug;
+        }
+    }
+
+    private @Nullable RowDecision failureOfCall(ExternalRun run, int conflicts) {
+        Channel channel = context.channel();
+        ExternalHandler handler = (ExternalHandler) run.decision.handler();
+        Duration timeout = handler.timeout().orElse(channel.config().handlerTimeout());
+        HandlerOutcome outcome = invoker.callExternal(handler, run, timeout);
+        if (outcome.isSuccess()) {
+            return null;
+        }
+        RowDecision decision = channel.policy(run.claim, conflicts, timeout).afterRun(outcome, null);
+        return context.reportToBreaker(run.claim, run.decision.probe(), outcome, decision);
+    }
+
+    /** Ends the lease, and stamps the result of the call if there was one. */
+    void stamp(Connection connection, KeyBatch batch) throws SQLException {
+        ClaimState state = batch.state();
+        ClaimState.WithLease phase = state.require(ClaimState.WithLease.class);
+        RowDecision failure = phase instanceof ClaimState.Called called ? called.failure() : NOT_CALLED;
+        Claim claim = phase.run().convertToClaim(connection).orElse(null);
+        if (claim == null) {
+            connection.rollback();
+            state.dropLease();
+            onLeaseLost(batch, phase);
+        } else if (failure instanceof RowDecision.ClaimAgain repeat) {
+            connection.commit();
+            state.dropLease();
+            batch.repeat(repeat);
+        } else if (failure != null) {
+            stamper.stamp(connection, batch, claim, failure);
+        } else if (!stamper.complete(connection, batch, claim, phase.run().decision)) {
+            throw RowStamper.claimLost();
+        }
+    }
+
+    private static void onLeaseLost(KeyBatch batch, ClaimState.WithLease phase) {
+        if (phase instanceof ClaimState.Leased) {
+            batch.backOff(BackoffReason.LOST);
+            return;
+        }
+        LOG.warn(
+                "An external handler finished after its command was changed or taken"
+                        + " over by another worker; its result is discarded: rowId={} name={}",
+                phase.run().claim.id(),
+                SafeText.of(phase.run().claim.name()));
+        batch.backOff(BackoffReason.FENCED);
+    }
+}
