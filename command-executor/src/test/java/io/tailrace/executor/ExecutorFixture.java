@@ -220,7 +220,7 @@ final class ExecutorFixture implements AutoCloseable {
     }
 
     /** Sends many due records without waiting for each acknowledgement. */
-    void sendDue(List<UUID> ids, String name, String key) {
+    void sendDue(List<UUID> ids, String name, @Nullable String key) {
         sendAsync = true;
         ids.forEach(id -> sendDue(id, name, key, 0));
         sendAsync = false;

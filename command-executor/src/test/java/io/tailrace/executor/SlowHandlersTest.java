@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class SlowHandlersTest {
 
-    /** Exceeds the queue limit of a partition. */
+    /** Several times what one key may queue. */
     private static final int SLOW_ROWS = 1_550;
 
     private static final int OTHER_ROWS = 120;

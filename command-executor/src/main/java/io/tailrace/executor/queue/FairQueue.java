@@ -36,6 +36,7 @@ final class FairQueue<T extends FairQueue.Member> implements Iterable<T> {
         private long ticket;
         private int running;
         private boolean waiting;
+        private boolean isNewcomer = true;
 
         final int running() {
             return running;
@@ -72,8 +73,11 @@ final class FairQueue<T extends FairQueue.Member> implements Iterable<T> {
         state.estimate = Math.min(nanos, MAX_CHARGE_NANOS);
         state.used += state.estimate - charge;
         state.running--;
-        // Otherwise a stream of newcomers, which all start at the virtual time, would pass the others for ever.
-        virtualTime += state.estimate / (waiting.size() + 1);
+        if (state.isNewcomer) {
+            state.isNewcomer = false;
+            // Otherwise a stream of newcomers, which all start at the virtual time, would pass the others for ever.
+            virtualTime += state.estimate / (waiting.size() + 1);
+        }
     }
 
     private long atLeastVirtualTime(long used) {

@@ -1,5 +1,7 @@
 package io.tailrace.executor.queue;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.offsets.OffsetMetadata;
@@ -20,25 +22,24 @@ import org.junit.jupiter.api.Test;
 
 class KeyedWorkerPoolTest {
 
+    private static final ThreadLocal<String> TENANT = new InheritableThreadLocal<>();
+
     @Test
     void slowSuspectDelaysOthersOnlyUntilIsolationTimeout() throws Exception {
-        CountDownLatch others = new CountDownLatch(2);
+        CountDownLatch others = new CountDownLatch(3);
         CountDownLatch go = new CountDownLatch(1);
         Map<Long, Boolean> suspects = new ConcurrentHashMap<>();
         try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(3, false), name -> false, Duration.ofMillis(100))) {
-            PartitionAssignment slow = assignment(0);
-            PartitionAssignment other = assignment(1);
+            PartitionAssignment slow = SimulatedWorkers.partition(0);
+            PartitionAssignment other = SimulatedWorkers.partition(1);
             queues.startIsolation(other);
             queues.startIsolation(slow);
             queues.start(
                     queue -> {
                         long offset = queue.head().record().offset();
                         suspects.put(offset, queue.head().isSuspect());
-                        if (offset == 1) {
-                            awaitUninterruptibly(go);
-                        } else {
-                            others.countDown();
-                        }
+                        others.countDown();
+ if (offset == 1) { awaitUninterruptibly(go); }
                         queue.head().finish();
                         return Duration.ZERO;
                     },
@@ -53,22 +54,30 @@ class KeyedWorkerPoolTest {
         }
     }
 
-    private static PartitionAssignment assignment(int partition) {
-        return new PartitionAssignment(
-                new TopicPartition("due", partition),
-                new OffsetTracker(OffsetMetadata.offsetOnly(0), () -> Long.MAX_VALUE));
+    @Test
+    void workerDoesNotInheritThreadLocalsAndSuspensionEndsByItself() {
+        CompletableFuture<Optional<String>> seen = new CompletableFuture<>();
+        TENANT.set("acme");
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false)) {
+            PartitionAssignment partition = SimulatedWorkers.partition(0);
+            queues.start(
+                    queue -> {
+                        seen.complete(Optional.ofNullable(TENANT.get()));
+                        queue.head().finish();
+                        return Duration.ZERO;
+                    },
+                    dropped -> {});
+            queues.suspend(new Scope.OfName("ship"), Duration.ofMillis(50));
+            queues.submit(partition, List.of(row(partition, 1)));
+
+            assertThat(seen).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(Optional.empty());
+        } finally {
+            TENANT.remove();
+        }
     }
 
     private static DueRecord row(PartitionAssignment assignment, long offset) {
-        UUID id = new UUID(0, offset);
-        return new DueRecord(
-                assignment.partition(),
-                offset,
-                Bytes.utf8(id.toString()),
-                null,
-                Headers.empty(),
-                false,
-                new ClaimRequest(id, "ns/db", null, new Place(1, offset), 0, OptionalLong.empty(), false, null));
+        return SimulatedWorkers.record(assignment, offset, new Flow("ship", null), false);
     }
 
     private static void awaitUninterruptibly(CountDownLatch latch) {

@@ -1,0 +1,84 @@
+package io.tailrace.executor.consumer;
+
+import io.tailrace.contract.record.Bytes;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import io.tailrace.executor.queue.DueRecord;
+import net.jqwik.api.ForAll;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.broker.client.KafkaHeaders;
+import java.util.List;
+import io.tailrace.contract.name.Namespace;
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import io.tailrace.contract.record.PayloadForm;
+import net.jqwik.api.Property;
+import io.tailrace.executor.queue.QueuedRecord;
+import java.util.Random;
+import io.tailrace.contract.config.SubscriptionConfig;
+import org.junit.jupiter.api.Test;
+import io.tailrace.contract.name.Topics;
+import java.util.UUID;
+import static org.assertj.core.api.Assertions.assertThat;
+import org.apache.kafka.common.record.TimestampType;
+
+class RecordPackerTest {
+
+    private static final Topics TOPICS = new Topics(new Namespace("shop"));
+
+    @Property(tries = 200)
+    void unpacksEventAsItWasDecoded(@ForAll long seed) throws Exception {
+        Random random = new Random(seed);
+        EventDecoder decoder = new EventDecoder(new SubscriptionConfig("billing", List.of("sales.*")), TOPICS, "shop/db", 12);
+        ConsumerRecord<byte[], byte[]> record = record("shop.events.sales", random, random.nextBoolean() ? null : text(random));
+        DueRecord due = decoder.decode(record);
+
+        QueuedRecord packed = new RecordPacker(decoder, headers(random)).pack(due.partition(), record, due);
+
+        assertThat(packed.unpack()).isEqualTo(due);
+        assertThat(packed.flow()).isEqualTo(due.flow());
+        assertThat(packed.queueKey()).isEqualTo(due.queueKey());
+    }
+
+    @Test
+    void commandLosesItsPayloadAndKeepsItsPlace() throws Exception {
+        Random random = new Random(1);
+        DueCommandDecoder decoder = new DueCommandDecoder(TOPICS, "shop/db", 0);
+        ConsumerRecord<byte[], byte[]> record = record(TOPICS.commands(), random, "x".repeat(10_000));
+        DueRecord due = decoder.decode(record);
+
+        QueuedRecord packed = new RecordPacker(decoder, headers(random)).pack(due.partition(), record, due);
+        decoder.setGeneration(1);
+
+        assertThat(packed.heapBytes()).isLessThan(1_500);
+        assertThat(packed.unpack().row()).isEqualTo(due.row());
+        assertThat(packed.unpack().headers()).isEqualTo(due.headers().with(PayloadForm.OMITTED));
+    }
+
+    private static ConsumerRecord<byte[], byte[]> record(String topic, Random random, @Nullable String payload) {
+        return new ConsumerRecord<>(
+                topic, 1, random.nextInt(1000), random.nextInt(1000), TimestampType.CREATE_TIME, 0, 0,
+                Bytes.utf8(text(random)).array(),
+                payload == null ? null : Bytes.utf8(payload).array(),
+                KafkaHeaders.toKafka(headers(random)),
+                Optional.empty());
+    }
+
+    private static Headers headers(Random random) {
+        Headers.Builder headers = Headers.builder()
+                .put(HeaderName.CE_ID, new UUID(0, random.nextLong()).toString())
+                .put(HeaderName.CE_SOURCE, "shop/db")
+                .put(HeaderName.CE_TYPE, "sales.placed")
+                .put(HeaderName.SEQ, "1:" + random.nextInt(200));
+        List<String> names = List.of(HeaderName.CE_TENANTID.key(), HeaderName.CE_PARTITIONKEY.key(), "größe", "");
+        for (int i = random.nextInt(6); i > 0; i--) {
+            headers.add(names.get(random.nextInt(names.size())), random.nextInt(5) == 0 ? null : Bytes.utf8(text(random)));
+        }
+        return headers.build();
+    }
+
+    /** Often empty, or the start of another. */
+    private static String text(Random random) {
+        return "ä".repeat(random.nextInt(3)) + "ö".repeat(random.nextInt(2));
+    }
+}

@@ -1,0 +1,176 @@
+package io.tailrace.executor.queue;
+
+import org.junit.jupiter.api.AfterEach;
+import java.util.ArrayList;
+import java.util.stream.IntStream;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static io.tailrace.executor.queue.SimulatedWorkers.HANGS;
+import io.tailrace.executor.queue.SimulatedWorkers.Row;
+
+/** All times are simulated, in milliseconds. */
+class SchedulerTest {
+
+    private static final Flow INNOCENT = new Flow("ship", "small");
+    private static final Flow NOISY = new Flow("report", null);
+
+    /** Until a run counts as slow. */
+    private static final long SHORT_WAIT = 110;
+
+    private final SimulatedWorkers workers = new SimulatedWorkers(WorkerCounts.of(8, false));
+
+    @AfterEach
+    void close() {
+        workers.close();
+    }
+
+    @Test
+    void flowAloneGetsConfiguredWorkersAndNoMore() {
+        workers.add(NOISY, 100, 1, 500);
+        workers.run(3000);
+
+        assertThat(workers.mostRunning).isEqualTo(8);
+    }
+
+    @Test
+    void nameThatHangsForAllTenantsLeavesSpareWorkers() {
+        IntStream.range(0, 50).forEach(tenant -> workers.add(new Flow("report", "t" + tenant), 5, 1, HANGS));
+        workers.add(new Flow("export", null), 50, 1, HANGS);
+        workers.run(1);
+
+        assertThat(workers.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
+        assertThat(workers.mostRunning).isLessThanOrEqualTo(12);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 50, 2000, HANGS})
+    void backlogOfOneTenantDoesNotHoldUpAnother(int millis) {
+        workers.add(new Flow("ship", "large"), 60_000, 1, millis);
+        workers.run(1);
+
+        assertThat(workers.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
+    }
+
+    @Test
+    void slowKeysDoNotHoldUpTheirOwnFlow() {
+        workers.add(INNOCENT, 30, 50, 1000);
+ // A key is known to be slow only after its first row.
+ workers.run(10_000);
+
+        assertThat(workers.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
+    }
+
+    @Test
+    void namesShareTimeAndNotTurns() {
+        List<Row> slow = workers.add(NOISY, 1000, 1, 50);
+        List<Row> quick = workers.add(INNOCENT, 20_000, 1, 2);
+        workers.run(5000);
+
+        assertThat(List.of(started(slow) * 50, started(quick) * 2)).allSatisfy(used -> assertThat(used).isBetween(19_000L, 21_000L));
+    }
+
+    @Test
+    void streamOfNewTenantsDoesNotStarveBacklog() {
+        List<Row> backlog = workers.add(new Flow("ship", "large"), 1000, 1, 10);
+        for (int tenant = 0; tenant < 2000; tenant++) {
+            workers.add(new Flow("ship", "t" + tenant), 1, 1, 10);
+            workers.run(1);
+        }
+
+        assertThat(started(backlog)).as("more than those that came before the stream").isGreaterThan(8);
+    }
+
+    @Test
+    void eachExternalNameHasItsOwnWorkers() {
+        List<Row> hanging = workers.add(new Flow("hook.a", null), 100, 1, HANGS);
+        List<Row> other = workers.add(new Flow("hook.b", null), 100, 1, HANGS);
+        List<Row> transactional = workers.add(NOISY, 100, 1, HANGS);
+        workers.run(1000);
+
+        assertThat(List.of(started(hanging), started(other), started(transactional))).containsOnly(8L);
+    }
+
+    @Test
+    void handlersOnApplicationPoolStayWithinConfiguredWorkers() {
+        try (SimulatedWorkers managed = new SimulatedWorkers(WorkerCounts.of(8, true))) {
+            managed.add(NOISY, 100, 1, HANGS);
+            managed.run(1);
+            assertThat(managed.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
+
+            IntStream.range(0, 20).forEach(name -> managed.add(new Flow("n" + name, null), 1, 1, HANGS));
+            managed.run(1000);
+            assertThat(managed.mostRunning).isEqualTo(8);
+        }
+    }
+
+    @Test
+    void suspendedScopeWaitsWhileOthersRun() {
+        List<Row> ofName = workers.add(NOISY, 1, 1, 1);
+        List<Scope> scopes = List.of(new Scope.OfName("report"), new Scope.OfFlow(new Flow("ship", null)));
+        scopes.forEach(scope -> workers.scheduler.setSuspended(scope, true));
+        List<Row> ofFlow = workers.add(new Flow("ship", null), 1, 1, 1);
+
+        assertThat(workers.longestWaitOf(INNOCENT)).isZero();
+        assertThat(started(ofName) + started(ofFlow)).isZero();
+
+        scopes.forEach(scope -> workers.scheduler.setSuspended(scope, false));
+        workers.run(1);
+        assertThat(started(ofName) + started(ofFlow)).isEqualTo(2);
+    }
+
+    @Test
+    void slowSuspectsOfManyPartitionsCostOtherFlowsOneSecond() {
+        List<Row> quick = new ArrayList<>();
+        for (int partition = 0; partition < 12; partition++) {
+            takeOverAfterCrash(partition);
+            workers.add(NOISY, 1, 1, HANGS);
+            quick.addAll(workers.add(INNOCENT, 1, 1, 1));
+        }
+        workers.run(2000);
+
+        assertThat(quick).allMatch(row -> row.wasSuspect && row.waited() >= 1000 && row.waited() < 1100);
+    }
+
+    @Test
+    void suspectThatIsRetriedRunsAloneExceptForExternalHandlers() {
+        takeOverAfterCrash(0);
+        workers.fromLane = true;
+        workers.add(NOISY, 1, 1, 5000);
+        Row other = workers.add(INNOCENT, 1, 1, 1).get(0);
+        Row external = workers.add(new Flow("hook", null), 1, 1, 1).get(0);
+        workers.run(6000);
+
+        assertThat(other.waited()).isEqualTo(5000);
+        assertThat(external.waited()).isZero();
+    }
+
+    /** Otherwise a row behind a backlog would crash each owner without ever using an attempt. */
+    @Test
+    void flowThatIsReadLateHasItsOwnSuspects() {
+        takeOverAfterCrash(0);
+        workers.partition.recordEnd(() -> 101);
+        List<Row> backlog = workers.add(NOISY, 100, 1, 1);
+        workers.run(100);
+        workers.scheduler.endIsolation(workers.partition, Set.of(NOISY));
+        Row old = workers.add(INNOCENT, 1, 1, 1).get(0);
+        Row writtenAfterCrash = workers.add(new Flow("export", null), 1, 1, 1).get(0);
+        workers.run(10);
+
+        assertThat(backlog).allMatch(Row::hasStarted).filteredOn(row -> row.wasSuspect).hasSize(8);
+        assertThat(old.wasSuspect).isTrue();
+        assertThat(writtenAfterCrash.wasSuspect).isFalse();
+    }
+
+    private void takeOverAfterCrash(int partition) {
+        workers.partition = SimulatedWorkers.partition(partition);
+        workers.scheduler.beginIsolation(workers.partition);
+    }
+
+    private static long started(List<Row> rows) {
+        return rows.stream().filter(Row::hasStarted).count();
+    }
+}

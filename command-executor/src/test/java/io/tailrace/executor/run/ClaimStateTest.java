@@ -1,0 +1,21 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.executor.claim.RowDecision;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+class ClaimStateTest {
+
+    @Test
+    void refusesTransitionFromAnotherPhase() {
+        ClaimState state = new ClaimState();
+        assertThatIllegalStateException().isThrownBy(() -> state.recordCall(null)).withMessageContaining("Due, not Leased");
+        assertThatIllegalStateException().isThrownBy(state::dropLease);
+
+        RowDecision decision = FailurePolicy.CRASHED_IN_LAST_ATTEMPT;
+        state.postponeStamp(decision);
+        assertThat(state.phase()).isEqualTo(new ClaimState.Unstamped(decision));
+        assertThatIllegalStateException().isThrownBy(() -> state.postponeStamp(decision));
+    }
+}
