@@ -1,0 +1,5 @@
+/** Computes the instants at which a schedule is due, from a cron expression or an interval. It reads no clock. */
+@NullMarked
+package io.tailrace.contract.timing;
+
+import org.jspecify.annotations.NullMarked;
