@@ -48,13 +48,25 @@ record IntervalTiming(Duration length) implements Timing {
 
     @Override
     public String describe() {
+        return "every " + lengthWithUnit() + " (from " + startingDay() + "00:00 UTC)";
+    }
+
+    /** Names the day only as exactly as it matters. The epoch was a Thursday. */
+    private String startingDay() {
+        if (Duration.ofDays(1).toSeconds() % length.toSeconds() == 0) {
+            return "";
+        }
+        return Duration.ofDays(7).toSeconds() % length.toSeconds() == 0 ? "Thursday " : "1970-01-01 ";
+    }
+
+    private String lengthWithUnit() {
         if (length.toSecondsPart() != 0) {
-            return "every " + length.toSeconds() + "s";
+            return length.toSeconds() + "s";
         }
         if (length.toMinutesPart() != 0) {
-            return "every " + length.toMinutes() + "m";
+            return length.toMinutes() + "m";
         }
-        return "every " + (length.toHoursPart() != 0 ? length.toHours() + "h" : length.toDays() + "d");
+        return length.toHoursPart() != 0 ? length.toHours() + "h" : length.toDays() + "d";
     }
 
     @Override

@@ -78,6 +78,6 @@ public sealed interface Timing permits CronTiming, IntervalTiming {
     /** Returns the expression's zone. It is {@code ZoneId.of("UTC")} for an interval and for every alias of UTC. */
     ZoneId zone();
 
-    /** Returns a text for people, such as {@code 0 2 * * * (Europe/Berlin)} or {@code every 90m}. */
+    /** Returns a text such as {@code 0 2 * * * (Europe/Berlin)} or {@code every 7d (from Thursday 00:00 UTC)}. */
     String describe();
 }
