@@ -39,13 +39,17 @@ final class CronDays {
         };
         Predicate<LocalDate> weekdays = anyOf(field.items(ofWeek), item -> dayOfWeek(field, item));
         if (!ANY.contains(ofMonth)) {
-            throw CronField.DAY.refusal(ofMonth, "and the day of week '" + ofWeek
-                    + "' are both restricted, which means either in crontab and both in Spring;"
-                    + " write * for one of them, and MON#1 for a month's first Monday");
+            throw CronField.DAY.refusal(
+                    ofMonth,
+                    "and the day of week '" + ofWeek
+                            + "' are both restricted, which means either in crontab and both in Spring;"
+                            + " write * for one of them, and MON#1 for a month's first Monday");
         }
         if (fieldCount == 6 && ofMonth.equals("?") && NUMBERED.matcher(ofWeek).find()) {
-            throw field.refusal(ofWeek, "is ambiguous, because 1 is SUN in Quartz and MON in Spring;"
-                    + " write MON, TUE and so on instead of numbers and steps");
+            throw field.refusal(
+                    ofWeek,
+                    "is ambiguous, because 1 is SUN in Quartz and MON in Spring;"
+                            + " write MON, TUE and so on instead of numbers and steps");
         }
         return weekdays;
     }
@@ -107,7 +111,8 @@ final class CronDays {
         if (item.contains("#")) {
             throw field.refusal(item, "is not valid; write one day before # and 1 to 5 after it, such as MON#2");
         }
-        List<DayOfWeek> days = field.values(item).stream().mapToObj(field::weekday).toList();
+        List<DayOfWeek> days =
+                field.values(item).stream().mapToObj(field::weekday).toList();
         return date -> days.contains(date.getDayOfWeek());
     }
 }

@@ -22,7 +22,8 @@ enum CronField {
     QUARTZ_WEEKDAY("day of week", 1, 7),
     YEAR("year", 1970, 2199);
 
-    private static final Pattern ITEM = Pattern.compile("(?:\\*|(?<from>\\w+)(?:-(?<to>\\w+))?)(?:/(?<step>\\d{1,9}))?");
+    private static final Pattern ITEM =
+            Pattern.compile("(?:\\*|(?<from>\\w+)(?:-(?<to>\\w+))?)(?:/(?<step>\\d{1,9}))?");
 
     private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
 
@@ -109,7 +110,9 @@ enum CronField {
             }
         } else if (this == MONTH || isWeekday()) {
             for (int number = first; number <= last; number++) {
-                String name = this == MONTH ? Month.of(number).name() : weekday(number).name();
+                String name = this == MONTH
+                        ? Month.of(number).name()
+                        : weekday(number).name();
                 if (text.length() >= 3 && name.startsWith(text)) {
                     return number;
                 }

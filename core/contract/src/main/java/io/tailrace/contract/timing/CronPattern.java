@@ -34,8 +34,9 @@ final class CronPattern {
         days = CronDays.parse(fields.get(minute + 2), fields.get(minute + 4), fields.size());
         years = fields.size() == 7 && !fields.get(6).equals("*") ? CronField.YEAR.values(fields.get(6)) : null;
         if (firstDate(LocalDate.EPOCH).isEmpty()) {
-            throw new IllegalArgumentException("the expression never matches, because none of its months has such a day;"
-                    + " change the date, or write L for the last day of a month");
+            throw new IllegalArgumentException(
+                    "the expression never matches, because none of its months has such a day;"
+                            + " change the date, or write L for the last day of a month");
         }
     }
 
@@ -46,7 +47,8 @@ final class CronPattern {
     /** Returns the first match at or after a whole second. */
     Optional<LocalDateTime> firstFrom(LocalDateTime from) {
         LocalDate today = from.toLocalDate();
-        Optional<LocalTime> time = matchesMonth(today) && days.test(today) ? firstTime(from.toLocalTime()) : Optional.empty();
+        Optional<LocalTime> time =
+                matchesMonth(today) && days.test(today) ? firstTime(from.toLocalTime()) : Optional.empty();
         if (time.isPresent()) {
             return Optional.of(today.atTime(time.get()));
         }
@@ -85,6 +87,8 @@ final class CronPattern {
             }
         }
         int hour = hours.nextSetBit(from.getHour() + 1);
-        return hour < 0 ? Optional.empty() : Optional.of(LocalTime.of(hour, minutes.nextSetBit(0), seconds.nextSetBit(0)));
+        return hour < 0
+                ? Optional.empty()
+                : Optional.of(LocalTime.of(hour, minutes.nextSetBit(0), seconds.nextSetBit(0)));
     }
 }

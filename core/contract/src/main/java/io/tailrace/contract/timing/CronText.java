@@ -40,7 +40,9 @@ final class CronText {
         if (pasted.length() > MAX_LENGTH) {
             throw refusal("is longer than " + MAX_LENGTH + " characters; write only the fields, with ranges and steps");
         }
-        String text = BLANKS.matcher(INVISIBLE.matcher(pasted).replaceAll("")).replaceAll(" ").strip();
+        String text = BLANKS.matcher(INVISIBLE.matcher(pasted).replaceAll(""))
+                .replaceAll(" ")
+                .strip();
         Matcher quoted = QUOTED.matcher(text);
         if (quoted.matches()) {
             text = quoted.group(1).strip();
@@ -73,7 +75,10 @@ final class CronText {
                     + "; write 5 (minute, hour, day of month, month, day of week), 6 (second first) or 7 (year last), "
                     + EXAMPLE);
         }
-        if (count == 6 && (words.get(2).equals("?") || words.get(4).equals("?") || words.get(5).matches("\\d{4}.*"))) {
+        if (count == 6
+                && (words.get(2).equals("?")
+                        || words.get(4).equals("?")
+                        || words.get(5).matches("\\d{4}.*"))) {
             throw refusal("seems to begin with the minute and end with the year; put 0 for the second in front");
         }
         return words;
@@ -122,7 +127,8 @@ final class CronText {
             case "@hourly" -> "0 * * * *";
             case "@every" -> throw refusal("@every is not cron; use an interval (every) instead");
             case "@reboot" -> throw refusal("@reboot names no time; insert the command when the application starts");
-            default -> throw refusal("has an unknown name after @; write @hourly, @daily, @weekly, @monthly or @yearly");
+            default ->
+                throw refusal("has an unknown name after @; write @hourly, @daily, @weekly, @monthly or @yearly");
         };
     }
 

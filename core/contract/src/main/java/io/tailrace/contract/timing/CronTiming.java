@@ -45,7 +45,9 @@ final class CronTiming implements Timing {
 
     private Instant firstReached(LocalDateTime time) {
         ZoneOffsetTransition change = zone.getRules().getTransition(time);
-        return change != null && change.isGap() ? change.getInstant() : time.atZone(zone).toInstant();
+        return change != null && change.isGap()
+                ? change.getInstant()
+                : time.atZone(zone).toInstant();
     }
 
     /** Searches from one clock change to the next for an instant at which the clock shows a matching time. */

@@ -20,15 +20,16 @@ record IntervalTiming(Duration length) implements Timing {
                     "the interval is too long; write at most " + LONGEST.toDays() + "d, or a cron expression");
         }
         if (length.toNanosPart() != 0) {
-            throw new IllegalArgumentException(
-                    "the interval has a fraction of a second; write whole seconds, such as " + length.toSeconds() + "s");
+            throw new IllegalArgumentException("the interval has a fraction of a second; write whole seconds, such as "
+                    + length.toSeconds() + "s");
         }
     }
 
     @Override
     public Optional<Instant> next(Instant after) {
         long passed = Math.floorDiv(Timeline.clamp(after).getEpochSecond(), length.toSeconds());
-        return Optional.of(Instant.ofEpochSecond((passed + 1) * length.toSeconds())).filter(Timeline::reaches);
+        return Optional.of(Instant.ofEpochSecond((passed + 1) * length.toSeconds()))
+                .filter(Timeline::reaches);
     }
 
     @Override

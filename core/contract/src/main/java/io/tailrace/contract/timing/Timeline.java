@@ -8,7 +8,8 @@ final class Timeline {
 
     static final ZoneId UTC = ZoneId.of("UTC");
 
-    private static final long LAST_SECOND = Instant.parse("9999-12-31T23:59:59Z").getEpochSecond();
+    private static final long LAST_SECOND =
+            Instant.parse("9999-12-31T23:59:59Z").getEpochSecond();
 
     private Timeline() {}
 
