@@ -25,6 +25,8 @@ record GrantCheck(Connection connection, TableNames tables, Scope scope) {
             "replace_command",
             "requeue_command",
             "skip_command",
+            "declare_schedule",
+            "remove_schedule",
             "schedule_command");
 
     private static final String ROLE_EXISTS = "SELECT ? IN (SELECT rolname::text FROM pg_roles UNION SELECT 'public')";

@@ -1,5 +1,7 @@
 package io.tailrace.executor.handler;
 
+import io.tailrace.contract.schedule.Occurrence;
+import java.util.Optional;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -9,6 +11,11 @@ import java.util.stream.Collectors;
  * it was claimed. Valid until the handler returns.
  */
 public interface ExternalContext extends RowContext {
+
+    /** Returns the run of a schedule that this command stands for; empty for any other command. */
+    default Optional<Occurrence> occurrence() {
+        return Occurrence.from(headers());
+    }
 
     /** Returns the user roles of {@link #origin()} as a set. */
     default Set<String> roles() {

@@ -1,5 +1,7 @@
 package io.tailrace.executor.handler;
 
+import java.util.TreeMap;
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.name.RowName;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -17,7 +19,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The registry of an application's command and event handlers, interceptors and upcasters. Immutable. */
+/** The registry of an application's command and event handlers, interceptors, upcasters and schedules. Immutable. */
 public final class Handlers {
 
     /** A private copy, which never changes. */
@@ -100,6 +102,11 @@ public final class Handlers {
         return content.upcasters;
     }
 
+    /** Returns the schedules that an executor with this registry declares, sorted by name. */
+    public List<Schedule> schedules() {
+        return List.copyOf(content.schedules.values());
+    }
+
     public Optional<PayloadCodec> payloadCodec() {
         return Optional.ofNullable(content.codec);
     }
@@ -117,6 +124,7 @@ public final class Handlers {
 
         private final Map<String, CommandHandler> byName = new HashMap<>();
         private final Map<String, List<Ranged>> byBaseName = new HashMap<>();
+        private final Map<String, Schedule> schedules = new TreeMap<>();
         private Upcasters upcasters = Upcasters.NONE;
         private List<CommandInterceptor> interceptors = List.of();
         private EventHandlers events = EventHandlers.NONE;
@@ -129,6 +137,7 @@ public final class Handlers {
             Builder copy = new Builder();
             copy.byName.putAll(byName);
             byBaseName.forEach((base, versioned) -> copy.byBaseName.put(base, new ArrayList<>(versioned)));
+            copy.schedules.putAll(schedules);
             copy.upcasters = upcasters;
             copy.interceptors = interceptors;
             copy.events = events;
@@ -206,6 +215,18 @@ public final class Handlers {
                 events = events.with(upcaster);
             } else {
                 upcasters = upcasters.with(parseName(upcaster.name(), upcaster), upcaster);
+            }
+            return this;
+        }
+
+        /**
+         * Adds a schedule, which the executor declares like one in its configuration.
+         *
+         * @throws IllegalArgumentException if another schedule has its name
+         */
+        public Builder add(Schedule schedule) {
+            if (schedules.putIfAbsent(schedule.name(), schedule) != null) {
+                throw new IllegalArgumentException("two schedules are named '%s'; rename one of them".formatted(schedule.name()));
             }
             return this;
         }

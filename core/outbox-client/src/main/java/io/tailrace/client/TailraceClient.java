@@ -13,12 +13,14 @@ public final class TailraceClient {
 
     private final Outbox outbox;
     private final Commands commands;
+    private final Schedules schedules;
     private final Inbox inbox;
 
     private TailraceClient(TableNames tables, OutboxMode mode, OriginProvider provider) {
         OriginResolver origins = new OriginResolver(provider);
         this.outbox = new Outbox(tables, mode, origins);
         this.commands = new Commands(tables, origins);
+        this.schedules = new Schedules(tables);
         this.inbox = new Inbox(tables);
     }
 
@@ -40,6 +42,11 @@ public final class TailraceClient {
     /** Returns the API for scheduling commands. */
     public Commands commands() {
         return commands;
+    }
+
+    /** Returns the API for recurring commands. */
+    public Schedules schedules() {
+        return schedules;
     }
 
     /** Returns the API for handling each received event once. */

@@ -26,7 +26,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 3;
+    static final int REVISION = 4;
 
     static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
 
@@ -54,6 +54,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(14, "inbox_owner", Scope.INBOX, "inbox_owner"),
             versioned(14, "command_keys", Scope.ALL),
             versioned(14, "message_key", Scope.ALL, "message_key"),
+            versioned(15, "schedules", Scope.ALL, "schedule", "schedule_occurrence"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
@@ -61,6 +62,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("external_claims", Scope.ALL),
             repeatable("commands", Scope.ALL),
             repeatable("pauses", Scope.ALL),
+            repeatable("schedules", Scope.ALL),
+            repeatable("schedule_runs", Scope.ALL),
             repeatable("emit", Scope.ALL),
             repeatable("inserts", Scope.ALL));
 

@@ -14,6 +14,8 @@ GRANT EXECUTE ON FUNCTION
     ${schema}.replace_command(uuid, json, timestamptz),
     ${schema}.requeue_command(uuid),
     ${schema}.skip_command(uuid),
+    ${schema}.declare_schedule(text, text, text, interval, text, text, json, text, text, text),
+    ${schema}.remove_schedule(text),
     ${schema}.schedule_command(text, text, text, timestamptz, text, json, bytea, text, json, integer,
         text, text, text, text, text, text, uuid)
     TO ${role};

@@ -1,5 +1,6 @@
 package io.tailrace.contract.config;
 
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.NamePattern;
@@ -71,6 +72,7 @@ public final class ConfigReader {
         Value<ExecutorConfig> executor = readExecutor(root.section("executor"));
         List<Value<SubscriptionConfig>> subscriptions = new ArrayList<>();
         subscriptionSections.forEach((name, section) -> subscriptions.add(readSubscription(name, section)));
+        List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
         Value<VerifyConfig> verify = readVerify(root.section("verify"));
@@ -90,7 +92,8 @@ public final class ConfigReader {
                 retention.get(),
                 http.get(),
                 console.get(),
-                verify.get()));
+                verify.get(),
+                schedules.stream().map(Value::get).toList()));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {

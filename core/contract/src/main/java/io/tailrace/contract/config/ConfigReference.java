@@ -81,6 +81,10 @@ public final class ConfigReference {
                 A [subscription](../use/subscriptions.md) runs handlers for events, with its own retries and dead
                 letters. The first `*` is its name, which cannot be changed later.
                 """;
+            case "schedules" -> """
+                A schedule inserts a command again and again. The `*` is its name, in 1 to 100 characters of a-z, 0-9,
+                `_` and `-`. A change applies when an executor starts with it.
+                """;
             case "redact" -> """
                 These keys name the [secrets](../use/secrets.md) in your rows. Destinations and handlers still receive
                 them, but logs, errors, dead letters and the audit feed do not.

@@ -1,5 +1,6 @@
 package io.tailrace.contract.config;
 
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import java.util.LinkedHashMap;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
  *
  * @param sources at least one, in file order, with distinct names and tables
  * @param subscriptions sorted by name, with distinct names
+ * @param schedules those of all sources, also in a single-source copy
  */
 public record TailraceConfig(
         Namespace namespace,
@@ -32,7 +34,8 @@ public record TailraceConfig(
         RetentionConfig retention,
         HttpConfig http,
         ConsoleConfig console,
-        VerifyConfig verify) {
+        VerifyConfig verify,
+        List<Schedule> schedules) {
 
     public TailraceConfig {
         Objects.requireNonNull(namespace, "namespace");
@@ -49,6 +52,7 @@ public record TailraceConfig(
         Objects.requireNonNull(http, "http");
         Objects.requireNonNull(console, "console");
         Objects.requireNonNull(verify, "verify");
+        schedules = List.copyOf(schedules);
         if (sources.isEmpty()) {
             throw new IllegalArgumentException("a configuration needs at least one source");
         }
@@ -59,6 +63,25 @@ public record TailraceConfig(
         SourceConflicts.find(sourcesByPath).forEach((path, problem) -> {
             throw new IllegalArgumentException(path + " " + problem);
         });
+    }
+
+    /** Creates a configuration without schedules. */
+    public TailraceConfig(
+        Namespace namespace,
+        List<SourceConfig> sources,
+        KafkaConfig kafka,
+        TopicsConfig topics,
+        OutboxConfig outbox,
+        EngineConfig engine,
+        RouterConfig router,
+        ExecutorConfig executor,
+        List<SubscriptionConfig> subscriptions,
+        RedactConfig redact,
+        RetentionConfig retention,
+        HttpConfig http,
+        ConsoleConfig console,
+        VerifyConfig verify) {
+        this(namespace, sources, kafka, topics, outbox, engine, router, executor, subscriptions, redact, retention, http, console, verify, List.of());
     }
 
     /** Creates a configuration with the default settings for verification. */
@@ -208,7 +231,8 @@ public record TailraceConfig(
                 section instanceof RetentionConfig other ? other : retention,
                 http,
                 console,
-                verify);
+                verify,
+                schedules);
     }
 
     /** Returns a copy with the given subscriptions. */
@@ -227,7 +251,13 @@ public record TailraceConfig(
                 retention,
                 http,
                 console,
-                verify);
+                verify,
+                schedules);
+    }
+
+    /** Returns a copy with the given schedules. */
+    public TailraceConfig scheduling(List<Schedule> newSchedules) {
+        return new TailraceConfig(namespace, sources, kafka, topics, outbox, engine, router, executor, subscriptions, redact, retention, http, console, verify, newSchedules);
     }
 
     public List<String> subscriptionNames() {
@@ -261,7 +291,8 @@ public record TailraceConfig(
                 retention,
                 http,
                 console,
-                verify);
+                verify,
+                schedules);
     }
 
     /** Returns one single-source configuration per source, in the order of {@link #sources}. */

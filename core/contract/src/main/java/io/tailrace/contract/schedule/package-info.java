@@ -1,0 +1,5 @@
+/** Defines recurring commands, and decides which of their instants run. It reads neither a clock nor a database. */
+@NullMarked
+package io.tailrace.contract.schedule;
+
+import org.jspecify.annotations.NullMarked;
