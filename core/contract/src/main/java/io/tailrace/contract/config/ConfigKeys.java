@@ -326,8 +326,9 @@ final class ConfigKeys {
             "executor.workers",
             ValueType.NUMBER.between(1, 1000),
             8,
-            "How many command handlers run at the same time for each source. Each worker needs a database"
-                    + " connection. More workers do not speed up a single key, because its commands run one at a time.");
+            "How many command handlers run at the same time for each source, apart from spare and external workers."
+ + " Each worker needs a database connection."
+ + " More workers do not speed up a single key, because its commands run one at a time.");
     static final RetryKeys EXECUTOR_RETRY = retry("executor.retry", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, null);
     static final RetryKeys RETRY_BY_NAME =
             retry("executor.retry-by-name.*", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, "as in `executor.retry`");
