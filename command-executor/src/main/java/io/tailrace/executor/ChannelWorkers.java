@@ -119,8 +119,13 @@ final class ChannelWorkers implements AutoCloseable {
         WorkerContext shared =
                 new WorkerContext(channel, pool, peers, payloads, scrubber, database, pauses, replies, log, metrics);
         context = shared;
-        // Autoscalers divide this by the configured number, and must not take hanging receivers for a manifold load.
-        metrics.registerBusyWorkers(() -> Math.min(queues.busyWorkers(), config.executor().workers()), queues::busyExternalWorkers);
+        // Autoscalers divide this by the configured number, so it must reach that when rows wait, and never exceed it.
+        metrics.registerBusyWorkers(
+                () -> {
+                    int busy = queues.busyWorkers();
+                    return busy < workers.regular() ? busy : config.executor().workers();
+                },
+                queues::busyExternalWorkers);
         metrics.registerConsuming(this::isConsuming);
         metrics.registerStuckHandlers(watchdog::stuckCount);
         database.start();

@@ -44,9 +44,9 @@ final class RecordIntake {
                 continue;
             }
             try {
-                QueuedRecord row = decode(assignment, record);
+                DueRecord row = decoder.decode(record);
                 if (tracker.offer(row.offset(), row.queueKey(), row.flow(), row.heapBytes())) {
-                    due.add(row);
+                    due.add(tracker.unsettledCount() <= MAX_UNPACKED_ROWS ? row : pack(assignment, record, row));
                 }
             } catch (DueRecordDecoder.MalformedRecordException error) {
                 if (tracker.skip(record.offset())) {
@@ -62,15 +62,12 @@ final class RecordIntake {
         queues.submit(assignment, due);
     }
 
-    private QueuedRecord decode(PartitionAssignment assignment, ConsumerRecord<byte[], byte[]> record)
-            throws DueRecordDecoder.MalformedRecordException {
-        DueRecord row = decoder.decode(record);
-        if (assignment.offsetTracker().unsettledCount() < MAX_UNPACKED_ROWS) {
-            return row;
-        }
+    private QueuedRecord pack(PartitionAssignment assignment, ConsumerRecord<byte[], byte[]> record, DueRecord row) {
         if (packer == null) {
             packer = new RecordPacker(decoder, row.headers());
         }
-        return packer.pack(assignment.partition(), record, row);
+        QueuedRecord packed = packer.pack(assignment.partition(), record, row);
+        assignment.offsetTracker().replace(packed);
+        return packed;
     }
 }

@@ -72,7 +72,7 @@ final class RecordPacker {
         Flow flow = due.flow();
         Flow shared = flows.putIfAbsent(flow, flow);
         long heapBytes = (long) OVERHEAD_BYTES + bytes.length + due.key().length() + (shared == null ? FLOW_BYTES : 0);
-        return new Packed(this, partition, due.offset(), due.queueKey(), shared == null ? flow : shared, heapBytes, Bytes.of(bytes));
+        return new Packed(this, partition, due.offset(), due.queueKey(), due.isFromLane(), shared == null ? flow : shared, heapBytes, Bytes.of(bytes));
     }
 
     /** Writes 0, name and value; or the header's number in the sample, the length of the common start, and the rest. */
@@ -138,7 +138,7 @@ final class RecordPacker {
     }
 
     private record Packed(
-            RecordPacker packer, TopicPartition partition, long offset, Object queueKey, Flow flow, long heapBytes, Bytes bytes)
+            RecordPacker packer, TopicPartition partition, long offset, Object queueKey, boolean isFromLane, Flow flow, long heapBytes, Bytes bytes)
             implements QueuedRecord {
         @Override
         public DueRecord unpack() {

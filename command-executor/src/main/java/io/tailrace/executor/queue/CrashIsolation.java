@@ -21,8 +21,8 @@ import io.tailrace.executor.queue.ReadyKeys.Turn;
  */
 final class CrashIsolation {
 
-    /** After this time a suspect holds up only its own flow. Most rows that crash a process do so at once. */
-    private static final Duration EXCLUSIVE_RUN = Duration.ofSeconds(1);
+    /** After this time a suspect holds up only its own flow. It covers the first run in a new JVM. */
+    private static final Duration EXCLUSIVE_RUN = Duration.ofSeconds(3);
 
     /** Bounds the heap. A partition's further flows have no suspects. */
     private static final int MAX_FLOWS = 10_000;
@@ -41,10 +41,10 @@ final class CrashIsolation {
         private boolean coversNewRows = true;
     }
 
-    /** @param isRetry such a row may have lost an attempt to a neighbour's crash already, so it gets no neighbour again */
-    private record Suspect(Turn turn, boolean isRetry) {
+    private record Suspect(Turn turn) {
+        /** A retry may have lost an attempt to a neighbour's crash already, so it gets no neighbour again. */
         boolean excludes(Line line, long now) {
-            return isRetry || turn.line() == line || now - turn.startNanos() < EXCLUSIVE_RUN.toNanos();
+            return turn.head().isFromLane() || line.nextRow().isFromLane() || turn.line() == line || now - turn.startNanos() < EXCLUSIVE_RUN.toNanos();
         }
     }
 
@@ -72,11 +72,15 @@ final class CrashIsolation {
         return partition.suspects.size() < MAX_FLOWS && partition.suspects.putIfAbsent(task.flow(), suspectsPerFlow) == null;
     }
 
-    /** Clears the suspects of these flows, including running ones, so that others do not wait for them. */
-    void onTimeLimit(PartitionAssignment assignment, Set<Flow> flows) {
+    /**
+     * Lets the rows of these flows run side by side. The suspects that are still waiting remain suspects, or a culprit
+     * behind slow rows would never use an attempt.
+     */
+    void onTimeLimit(PartitionAssignment assignment, Set<Flow> flows, List<KeyQueue> waiting) {
         Isolated partition = partitions.get(assignment);
         if (partition != null) {
             partition.coversNewRows = false;
+ waiting.forEach(key -> key.first().staysSuspect = partition.suspects.merge(key.flow(), -1, Integer::sum) >= 0);
             flows.forEach(flow -> partition.suspects.put(flow, 0));
             running.removeIf(suspect -> suspect.turn().queue().assignment() == assignment && flows.contains(suspect.turn().line().id.flow()));
         }
@@ -92,10 +96,10 @@ final class CrashIsolation {
     }
 
     void onStarted(Turn turn) {
-        RowTask head = turn.head();
-        head.suspect = turn.line().id.kind() == Kind.SUSPECT;
-        if (head.suspect) {
-            running.add(new Suspect(turn, head.record().isFromLane()));
+        boolean runsAlone = turn.line().id.kind() == Kind.SUSPECT;
+        turn.head().suspect = runsAlone || turn.head().staysSuspect;
+        if (runsAlone) {
+            running.add(new Suspect(turn));
         }
     }
 

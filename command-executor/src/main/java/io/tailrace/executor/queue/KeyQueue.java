@@ -36,6 +36,10 @@ public final class KeyQueue {
         return tasks.isEmpty();
     }
 
+    RowTask first() {
+        return tasks.getFirst();
+    }
+
     /** The flow of the first row. */
     Flow flow() {
         return tasks.getFirst().flow();

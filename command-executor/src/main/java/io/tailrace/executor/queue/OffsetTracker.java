@@ -1,5 +1,6 @@
 package io.tailrace.executor.queue;
 
+import java.util.Objects;
 import java.util.stream.Stream;
 import io.tailrace.broker.offsets.OffsetMetadata;
 import java.util.ArrayList;
@@ -190,6 +191,14 @@ public final class OffsetTracker {
         queued.put(key, usage.plus(1, size));
         bytes += size;
         return true;
+    }
+
+    /** Corrects the size of a row that {@link #offer} has just accepted, and its flow to an equal one. */
+    public synchronized void replace(QueuedRecord smaller) {
+        QueuedRow row = new QueuedRow(smaller.queueKey(), smaller.flow(), smaller.heapBytes());
+        long change = row.bytes() - Objects.requireNonNull(unsettled.put(smaller.offset(), row)).bytes();
+        queued.computeIfPresent(row.key(), (key, usage) -> usage.plus(0, change));
+        bytes += change;
     }
 
     /** Registers a record that needs no processing. Returns false if it was read before. */

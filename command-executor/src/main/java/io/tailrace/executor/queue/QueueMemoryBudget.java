@@ -15,7 +15,8 @@ public final class QueueMemoryBudget {
     public static final QueueMemoryBudget PROCESS_WIDE =
             new QueueMemoryBudget(Runtime.getRuntime().maxMemory() / 4);
 
-    private static final int RESERVE_DIVISOR = 8;
+    /** More than one key may take of an equal share, so that a slow key cannot fill the reserve. */
+    private static final int RESERVE_DIVISOR = 4;
 
     private final long totalBytes;
     private final Map<PartitionAssignment, Long> used = new HashMap<>();

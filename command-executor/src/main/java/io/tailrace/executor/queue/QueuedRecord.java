@@ -8,6 +8,9 @@ public interface QueuedRecord {
     /** Equal for rows that must run in order: the ordering key, or the offset for an unkeyed row. A consumer reads one source. */
     Object queueKey();
 
+    /** See {@link DueRecord}. */
+    boolean isFromLane();
+
     /** The flow according to the record's headers. */
     Flow flow();
 

@@ -31,6 +31,8 @@ final class ReadyKeys {
         NORMAL,
         /** The key's previous run was slow. */
         SLOW,
+        /** The key's head has waited in the router, and should not wait for its flow's whole backlog too. */
+        RETRY,
         /** The key's head may have crashed the partition's previous owner. */
         SUSPECT
     }
@@ -49,6 +51,10 @@ final class ReadyKeys {
         private Line(LineId id, Name name) {
             this.id = id;
             this.name = name;
+        }
+
+        RowTask nextRow() {
+            return keys.getFirst().first();
         }
     }
 

@@ -23,6 +23,11 @@ public final class RowTask {
     private boolean alone;
     boolean suspect;
     boolean ranAsSuspect;
+
+    /** Set if the time limit of isolation passed while this suspect waited. It no longer has to run alone. */
+    boolean staysSuspect;
+
+    int backoffs;
     boolean finished;
 
     RowTask(QueuedRecord queued, PartitionAssignment assignment, KeyedWorkerPool queues) {
@@ -52,6 +57,10 @@ public final class RowTask {
 
     boolean precedesTakeover() {
         return assignment.precedesTakeover(queued.offset());
+    }
+
+    public boolean isFromLane() {
+        return queued.isFromLane();
     }
 
     Object queueKey() {

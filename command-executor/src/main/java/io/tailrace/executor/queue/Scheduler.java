@@ -1,5 +1,6 @@
 package io.tailrace.executor.queue;
 
+import java.util.List;
 import java.util.HashSet;
 import org.jspecify.annotations.Nullable;
 import java.util.function.Predicate;
@@ -14,6 +15,9 @@ import io.tailrace.executor.queue.ReadyKeys.Turn;
  * handlers are never suspects, because their lease already counts a crash. Not thread-safe.
  */
 final class Scheduler {
+
+    /** Rows that stay locked must not keep passing the others. */
+    private static final int BACKOFFS_THAT_KEEP_PLACE = 5;
 
     private final Set<Scope> suspended = new HashSet<>();
     private final Predicate<String> isExternal;
@@ -36,12 +40,13 @@ final class Scheduler {
 
     /** Such a key has had its wait in the line, and may have a result to stamp. */
     void addAfterBackoff(KeyQueue queue) {
-        add(queue, Kind.NORMAL, true);
+        add(queue, Kind.NORMAL, ++queue.first().backoffs <= BACKOFFS_THAT_KEEP_PLACE);
     }
 
     private void add(KeyQueue queue, Kind kind, boolean keepsPlace) {
         ReadyKeys keys = keysOf(queue.flow().name());
-        keys.add(queue, keys == transactional && isolation.suspects(queue) ? Kind.SUSPECT : kind, keepsPlace);
+        boolean isSuspect = keys == transactional && isolation.suspects(queue);
+        keys.add(queue, isSuspect ? Kind.SUSPECT : queue.first().isFromLane() ? Kind.RETRY : kind, keepsPlace);
     }
 
     /** Starts the next turn; null if no key can have one now. That can change by the passing of time alone. */
@@ -60,7 +65,7 @@ final class Scheduler {
     /** @param isReady whether the key has a row that could run at once */
     void finish(Turn turn, boolean isReady, long now) {
         if (isolation.onFinished(turn)) {
-            regroupSuspects(turn.line().id::equals);
+            transactional.remove(turn.line().id::equals, queue -> !isolation.suspects(queue)).forEach(this::add);
         }
         if (isReady) {
             add(turn.queue(), turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL, !turn.head().finished);
@@ -94,17 +99,17 @@ final class Scheduler {
     }
 
     void endIsolation(PartitionAssignment assignment, Set<Flow> flows) {
-        isolation.onTimeLimit(assignment, flows);
-        regroupSuspects(line -> line.kind() == Kind.SUSPECT && flows.contains(line.flow()));
+        List<KeyQueue> waiting = transactional.remove(
+                line -> line.kind() == Kind.SUSPECT && flows.contains(line.flow()), queue -> queue.assignment() == assignment);
+        isolation.onTimeLimit(assignment, flows, waiting);
+        waiting.forEach(this::add);
     }
 
     void onRevoked(PartitionAssignment assignment) {
         isolation.forget(assignment);
     }
 
-    private void regroupSuspects(Predicate<ReadyKeys.LineId> ofLines) {
-        transactional.remove(ofLines, queue -> !isolation.suspects(queue)).forEach(this::add);
-    }
+    
 
     boolean hasWaiting() {
         return transactional.hasWaiting() || external.hasWaiting();

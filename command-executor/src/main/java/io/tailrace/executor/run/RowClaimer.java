@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * <p>A row whose handler crashes the process uses an attempt, so that it cannot cause an endless crash loop. The first
  * rows of a partition whose owner died are suspects; that first crash is not counted. A suspect gets a committed
  * provisional failure before it runs, and the run's transaction removes that failure. If this process dies too, the
- * failure stays and the next owner reports it. Suspects of one channel run one at a time, so that a crash costs only one
- * of them an attempt.
+ * failure stays and the next owner reports it. As far as time allows, suspects run one at a time, so that a crash
+ * costs only one of them an attempt.
  */
 final class RowClaimer {
 

@@ -48,8 +48,8 @@ class KeyedWorkerPoolTest {
             queues.submit(other, List.of(row(other, 3)));
             assertThat(others.await(20, TimeUnit.SECONDS)).as("%s", suspects).isTrue();
             assertThat(suspects)
-                    .as("each partition has its own isolation timeout")
-                    .containsOnly(Map.entry(1L, true), Map.entry(2L, false), Map.entry(3L, true));
+                    .as("the rows that waited may still be the culprit")
+                    .containsOnly(Map.entry(1L, true), Map.entry(2L, true), Map.entry(3L, true));
             go.countDown();
         }
     }

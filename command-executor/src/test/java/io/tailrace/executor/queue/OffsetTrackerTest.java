@@ -97,7 +97,7 @@ class OffsetTrackerTest {
         PartitionAssignment busy = new PartitionAssignment(new TopicPartition("t", 0), from(0));
         PartitionAssignment other = new PartitionAssignment(new TopicPartition("t", 1), from(0));
         other.offsetTracker().offer(0, 0, FLOW, 100);
-        busy.offsetTracker().offer(0, 0, FLOW, 1299);
+        busy.offsetTracker().offer(0, 0, FLOW, 1099);
         assertThat(List.of(budget.update(other), budget.update(busy))).containsOnly(true);
         assertThat(budget.bytesPerPartition()).isEqualTo(800);
 

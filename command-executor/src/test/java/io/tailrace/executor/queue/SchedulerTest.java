@@ -65,6 +65,14 @@ class SchedulerTest {
     }
 
     @Test
+    void retryDoesNotWaitForBacklogOfItsFlow() {
+        workers.add(INNOCENT, 5000, 1, 50);
+        workers.fromLane = true;
+
+        assertThat(workers.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
+    }
+
+    @Test
     void namesShareTimeAndNotTurns() {
         List<Row> slow = workers.add(NOISY, 1000, 1, 50);
         List<Row> quick = workers.add(INNOCENT, 20_000, 1, 2);
@@ -123,16 +131,16 @@ class SchedulerTest {
     }
 
     @Test
-    void slowSuspectsOfManyPartitionsCostOtherFlowsOneSecond() {
+    void slowSuspectsOfManyPartitionsCostOtherFlowsThreeSeconds() {
         List<Row> quick = new ArrayList<>();
         for (int partition = 0; partition < 12; partition++) {
             takeOverAfterCrash(partition);
             workers.add(NOISY, 1, 1, HANGS);
             quick.addAll(workers.add(INNOCENT, 1, 1, 1));
         }
-        workers.run(2000);
+        workers.run(4000);
 
-        assertThat(quick).allMatch(row -> row.wasSuspect && row.waited() >= 1000 && row.waited() < 1100);
+        assertThat(quick).allMatch(row -> row.wasSuspect && row.waited() >= 3000 && row.waited() < 3100);
     }
 
     @Test
