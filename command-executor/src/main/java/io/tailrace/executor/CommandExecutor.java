@@ -1,5 +1,7 @@
 package io.tailrace.executor;
 
+import io.tailrace.executor.schedule.ScheduleKeeper;
+import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.broker.client.MarkerBugCheck;
@@ -154,6 +156,7 @@ public final class CommandExecutor implements Part {
         KafkaPropertiesValidator.requireValid(config.kafka());
         handlers = WebhookHandler.addTo(handlers, config.executor().webhooks(), clock);
         ExecutorChecks.requireConfigured(config, handlers);
+        DeclaredSchedules.requireStorable(config, handlers);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);
         workers.open(admin -> refreshCommands(admin, peers), handlers, peers, clock);
         config.subscriptions().forEach(this::openSubscription);
@@ -226,6 +229,7 @@ public final class CommandExecutor implements Part {
             workers.closeOnStop(new SecretScrubber(config, workers.pool(), workers.metrics, clock))
                     .start();
         }
+        workers.closeOnStop(new ScheduleKeeper(config, handlers, workers.pool(), registry)).start();
         workers.closeOnStop(new CheckpointWriter(config));
         workers.consume(consumerSpec);
         workers.closeOnStop(peers.start());

@@ -124,11 +124,13 @@ END
 $sql$;
 
 -- Records why an executor cannot read a definition. Cursor and revision stay, because another executor may be able to.
+-- Only while the schedule is due, because no executor would look at it again before.
 CREATE OR REPLACE FUNCTION ${schema}.reject_schedule(p_name text, p_revision uuid, p_problem text) RETURNS void
     LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
     UPDATE ${schema}.schedule s SET problem = p_problem WHERE s.name = (
         SELECT t.name FROM ${schema}.schedule t
-            WHERE t.name = p_name AND t.revision = p_revision AND t.problem IS NULL FOR UPDATE SKIP LOCKED);
+            WHERE t.name = p_name AND t.revision = p_revision AND t.problem IS NULL
+                AND (t.next_at IS NULL OR t.next_at <= clock_timestamp()) FOR UPDATE SKIP LOCKED);
 $sql$;
 
 -- Inserts an extra occurrence, also during a pause. The new revision voids any plan that counted the pending ones before.

@@ -9,7 +9,7 @@ SELECT concat_ws(' ', relname, attnum, attname, format_type(atttypid, atttypmod)
 UNION ALL
 SELECT concat_ws(' ', relname, conname, pg_get_constraintdef(c.oid)) FROM relation r JOIN pg_constraint c ON conrelid = r.oid
 UNION ALL
-SELECT concat_ws(' ', tgenabled, pg_get_triggerdef(t.oid)) FROM relation r JOIN pg_trigger t ON tgrelid = r.oid
+SELECT concat_ws(' ', tgenabled, regexp_replace(pg_get_triggerdef(t.oid), '(?<=RI_ConstraintTrigger_[ac]_)[0-9]+', 'oid')) FROM relation r JOIN pg_trigger t ON tgrelid = r.oid
 UNION ALL
 SELECT concat_ws(' ', proowner, coalesce(proacl, acldefault('f', proowner)), pg_get_functiondef(oid))
     FROM pg_proc WHERE pronamespace = 'tailrace'::regnamespace

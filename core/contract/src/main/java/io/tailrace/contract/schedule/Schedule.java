@@ -44,9 +44,10 @@ public final class Schedule {
     /** Executors read the whole definition each second while it is due. */
     private static final int MAX_PAYLOAD_LENGTH = 65_536;
 
-    private final String name;
-    private final String command;
-    private final Timing timing;
+    /** What every schedule has, and no setter changes. */
+    private record Required(String name, String command, Timing timing) {}
+
+    private final Required required;
     private final @Nullable String key;
     private final @Nullable String json;
     private final @Nullable String tenantId;
@@ -54,13 +55,11 @@ public final class Schedule {
     private final Missed missed;
     private final Overlap overlap;
 
-    private Schedule(String name, String command, Timing timing, @Nullable String key, @Nullable String json, @Nullable String tenantId, @Nullable String source, Missed missed, Overlap overlap) {
+    private Schedule(Required required, @Nullable String key, @Nullable String json, @Nullable String tenantId, @Nullable String source, Missed missed, Overlap overlap) {
         if (missed == Missed.ALL && overlap == Overlap.SKIP) {
             throw new IllegalArgumentException("missed all contradicts overlap skip; set overlap to wait or allow");
         }
-        this.name = name;
-        this.command = command;
-        this.timing = timing;
+        this.required = required;
         this.key = key;
         this.json = json;
         this.tenantId = tenantId;
@@ -92,25 +91,25 @@ public final class Schedule {
         String valid = RowName.command(command).match(RowName::text, problem -> {
             throw new IllegalArgumentException("'%s' cannot be the name of a command: %s".formatted(SafeText.of(command), problem));
         });
-        return new Schedule(name, valid, timing, null, null, null, null, Missed.ONCE, Overlap.WAIT);
+        return new Schedule(new Required(name, valid, timing), null, null, null, null, Missed.ONCE, Overlap.WAIT);
     }
 
     public String name() {
-        return name;
+        return required.name();
     }
 
     /** Returns the name of the commands that it inserts. */
     public String command() {
-        return command;
+        return required.command();
     }
 
     public Timing timing() {
-        return timing;
+        return required.timing();
     }
 
     /** Sets the commands' ordering key. By default they have none. */
     public Schedule key(String key) {
-        return new Schedule(name, command, timing, checked("key", key, 512), json, tenantId, source, missed, overlap);
+        return new Schedule(required, checked("key", key, 512), json, tenantId, source, missed, overlap);
     }
 
     public Optional<String> key() {
@@ -122,7 +121,7 @@ public final class Schedule {
         if (!JsonSyntax.isValid(checked("payload", json, MAX_PAYLOAD_LENGTH))) {
             throw new IllegalArgumentException("payload is not JSON; write for example {\"days\": 7}");
         }
-        return new Schedule(name, command, timing, key, json, tenantId, source, missed, overlap);
+        return new Schedule(required, key, json, tenantId, source, missed, overlap);
     }
 
     public Optional<String> json() {
@@ -131,7 +130,7 @@ public final class Schedule {
 
     /** Sets the commands' tenant. */
     public Schedule tenantId(String tenantId) {
-        return new Schedule(name, command, timing, key, json, checked("tenant id", tenantId, 64), source, missed, overlap);
+        return new Schedule(required, key, json, checked("tenant id", tenantId, 64), source, missed, overlap);
     }
 
     public Optional<String> tenantId() {
@@ -140,7 +139,7 @@ public final class Schedule {
 
     /** Names the source that gets the commands. An executor with several sources requires it. */
     public Schedule source(String source) {
-        return new Schedule(name, command, timing, key, json, tenantId, Objects.requireNonNull(source), missed, overlap);
+        return new Schedule(required, key, json, tenantId, Objects.requireNonNull(source), missed, overlap);
     }
 
     public Optional<String> source() {
@@ -149,7 +148,7 @@ public final class Schedule {
 
     /** Defaults to {@link Missed#ONCE}. */
     public Schedule missed(Missed missed) {
-        return new Schedule(name, command, timing, key, json, tenantId, source, Objects.requireNonNull(missed), overlap);
+        return new Schedule(required, key, json, tenantId, source, Objects.requireNonNull(missed), overlap);
     }
 
     public Missed missed() {
@@ -158,7 +157,7 @@ public final class Schedule {
 
     /** Defaults to {@link Overlap#WAIT}. */
     public Schedule overlap(Overlap overlap) {
-        return new Schedule(name, command, timing, key, json, tenantId, source, missed, Objects.requireNonNull(overlap));
+        return new Schedule(required, key, json, tenantId, source, missed, Objects.requireNonNull(overlap));
     }
 
     public Overlap overlap() {
@@ -176,7 +175,7 @@ public final class Schedule {
     }
 
     private List<Object> values() {
-        return List.of(name, command, timing, key(), json(), tenantId(), source(), missed, overlap);
+        return List.of(required, key(), json(), tenantId(), source(), missed, overlap);
     }
 
     @Override
@@ -191,6 +190,6 @@ public final class Schedule {
 
     @Override
     public String toString() {
-        return name + ": " + command + ", " + timing.describe();
+        return name() + ": " + command() + ", " + timing().describe();
     }
 }

@@ -1,5 +1,6 @@
 package io.tailrace.operations.schedule;
 
+import io.tailrace.operations.OperationFailedException;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.schedule.ScheduleColumns;

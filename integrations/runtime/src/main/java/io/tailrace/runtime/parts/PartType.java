@@ -1,5 +1,6 @@
 package io.tailrace.runtime.parts;
 
+import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.Health;
@@ -32,8 +33,10 @@ public enum PartType {
             case ENGINE ->
                 MultiSourcePart.of(config, singleSource -> createEngine(singleSource, metrics, clock, onStuck));
             case ROUTER -> new OutboxRouter(config, metrics, clock);
-            case EXECUTOR ->
-                MultiSourcePart.of(config, singleSource -> executor(singleSource, handlers, metrics, clock));
+            case EXECUTOR -> {
+                DeclaredSchedules.requireSources(config, handlers);
+                yield MultiSourcePart.of(config, singleSource -> executor(singleSource, handlers, metrics, clock));
+            }
         };
     }
 

@@ -1,5 +1,6 @@
 package io.tailrace.spring;
 
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.EventHandler;
@@ -18,7 +19,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Collects handler, interceptor and upcaster beans in their {@code @Order}. */
+/** Collects handler, interceptor, upcaster and schedule beans in their {@code @Order}. */
 @AutoConfiguration(after = TailraceAutoConfiguration.class)
 @ConditionalOnClass(Handlers.class)
 @ConditionalOnBean(TailraceTemplate.class)
@@ -39,6 +40,7 @@ public class TailraceHandlersAutoConfiguration {
         beans.getBeanProvider(CommandInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(EventInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(Upcaster.class).orderedStream().forEach(builder::add);
+        beans.getBeanProvider(Schedule.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(PayloadCodec.class).ifAvailable(builder::payloadCodec);
         return builder.build();
     }

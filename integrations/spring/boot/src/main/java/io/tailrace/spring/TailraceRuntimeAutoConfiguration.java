@@ -75,6 +75,10 @@ public class TailraceRuntimeAutoConfiguration {
                         .map(part -> PartType.valueOf(part.name()))
                         .toArray(PartType[]::new));
         registry.ifUnique(builder::meterRegistry);
+        if (!handlers.schedules().isEmpty() && !properties.parts().contains(TailraceProperties.Part.EXECUTOR)) {
+            System.getLogger(TailraceRuntimeAutoConfiguration.class.getName()).log(System.Logger.Level.WARNING,
+                    "The Schedule beans have no effect in this process, because tailrace.parts has no executor.");
+        }
         // The check runs at the start, when Flyway and Liquibase have finished.
         return new TailraceLifecycle(builder, () -> {
             if (properties.parts().contains(TailraceProperties.Part.EXECUTOR)

@@ -3,6 +3,7 @@ package io.tailrace.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.contract.schedule.Schedule;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.micrometer.tracing.CurrentTraceContext;
@@ -65,6 +66,13 @@ class AutoConfigurationTest {
                                     context.getBean(TailraceTemplate.class).toJson(1))
                             .hasMessageContaining("PayloadWriter");
                 });
+    }
+
+    @Test
+    void collectsScheduleBeans() {
+        Schedule report = Schedule.cron("report", "reports.nightly", "@daily");
+        runner.withBean(Schedule.class, () -> report)
+                .run(context -> assertThat(context.getBean(Handlers.class).schedules()).containsExactly(report));
     }
 
     @Test

@@ -36,7 +36,15 @@ class ReferencePagesTest {
             "pause_commands",
             "resume_commands",
             "pause_events",
-            "resume_events");
+            "resume_events",
+            "declare_schedule",
+            "remove_schedule",
+            "pause_schedule",
+            "resume_schedule",
+            "run_schedule_now",
+            "drop_schedule",
+            "list_schedules",
+            "list_occurrences");
 
     private static final String PARAMETERS = """
             SELECT string_agg(format(CASE WHEN parameter_default IS NULL THEN '`%s %s`' ELSE '[`%s %s`]' END,

@@ -1,0 +1,117 @@
+package io.tailrace.executor.claim;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.contract.schedule.ScheduleColumns;
+import io.tailrace.contract.schedule.SchedulePlan;
+import io.tailrace.postgres.ScheduleSql;
+import io.tailrace.postgres.Sql;
+import java.sql.Array;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Calls the schedules' SQL functions on a connection with auto-commit, so that a frozen process holds no lock. */
+public record ScheduleTable(Connection connection, TableNames tables) {
+
+    /** Decides whether a declaration replaces another executor's; see {@code adopt_schedule}. */
+    public enum Standing {
+        STARTING,
+        RECENT,
+        STEADY
+    }
+
+    public enum Adoption {
+        CREATED,
+        CHANGED,
+        UNCHANGED,
+        /** It replaced a schedule that was declared in SQL. */
+        TAKEN_OVER,
+        /** Another executor's definition stays in force. */
+        OVERRULED
+    }
+
+    /** What a plan depends on, as one snapshot at the database's time {@code readAt}. */
+    public record Row(ScheduleColumns definition, UUID revision, boolean rejected, Instant countedFrom, Optional<Instant> cursor, int pending, Instant readAt) {}
+
+    /** The values of a schedule's gauges. */
+    public record Measure(boolean invalid, long overdueMillis, long lastSuccessMillis) {}
+
+    public Adoption adopt(Schedule schedule, Standing standing) throws SQLException {
+        List<Object> arguments = new ArrayList<>();
+        ScheduleColumns.arguments(schedule).forEach(text -> arguments.add(Sql.text(text.orElse(null))));
+        arguments.add(standing.name().toLowerCase(Locale.ROOT));
+        return Sql.one(connection, call("adopt_schedule", ScheduleColumns.PLACEHOLDERS + ", ?"), row -> Adoption.valueOf(row.getString(1)), arguments.toArray());
+    }
+
+    public List<String> due(Collection<String> declared, boolean withInvalid) throws SQLException {
+        return Sql.list(connection, call("due_schedules", "?, ?"), row -> row.getString(1), texts(declared), withInvalid);
+    }
+
+    /** Leaves out a schedule that has been paused or has ended since it was found due. */
+    public List<Row> read(List<String> names) throws SQLException {
+        String sql = "SELECT %s FROM %s(?) s WHERE paused_at IS NULL AND next_at IS DISTINCT FROM 'infinity'"
+                .formatted(ScheduleSql.COLUMNS, tables.qualified("list_schedules"));
+        return Sql.list(connection, sql, ScheduleTable::row, texts(names));
+    }
+
+    /** Returns false if the row has changed since it was read, or is locked. */
+    public boolean advance(Row row, SchedulePlan plan) throws SQLException {
+        return Sql.isTrue(
+                connection,
+                call("advance_schedule", "?, ?, ?::timestamptz[], ?::timestamptz, ?"),
+                row.definition().name(),
+                row.revision(),
+                texts(plan.due()),
+                plan.next().map(Instant::toString).orElse("infinity"),
+                plan.skipped());
+    }
+
+    public void reject(Row row, String problem) throws SQLException {
+        Sql.run(connection, call("reject_schedule", "?, ?, ?"), row.definition().name(), row.revision(), problem);
+    }
+
+    public void settle(boolean withDead) throws SQLException {
+        Sql.run(connection, call("settle_schedules", "?"), withDead);
+    }
+
+    public List<String> rewind() throws SQLException {
+        return Sql.list(connection, call("rewind_schedules", ""), row -> row.getString(1));
+    }
+
+    public Map<String, Measure> measure(int max) throws SQLException {
+        return Sql.map(connection, call("measure_schedules", "?"), String.class,
+                row -> new Measure(row.getBoolean("invalid"), row.getLong("overdue_ms"), row.getLong("last_success_ms")), max);
+    }
+
+    public Instant now() throws SQLException {
+        return Sql.one(connection, "SELECT pg_catalog.clock_timestamp() AS now", row -> ScheduleSql.instant(row, "now").orElseThrow());
+    }
+
+    private String call(String function, String placeholders) {
+        return "SELECT * FROM %s(%s)".formatted(tables.qualified(function), placeholders);
+    }
+
+    private Array texts(Collection<?> values) throws SQLException {
+        return connection.createArrayOf("text", values.stream().map(Object::toString).toArray());
+    }
+
+    private static Row row(ResultSet row) throws SQLException {
+        return new Row(
+                ScheduleSql.definition(row),
+                row.getObject("revision", UUID.class),
+                row.getString("problem") != null,
+                ScheduleSql.instant(row, "counted_from").orElseThrow(),
+                ScheduleSql.instant(row, "next_at"),
+                row.getInt("pending"),
+                ScheduleSql.instant(row, "read_at").orElseThrow());
+    }
+}
