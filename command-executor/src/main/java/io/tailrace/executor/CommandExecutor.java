@@ -1,7 +1,5 @@
 package io.tailrace.executor;
 
-import io.tailrace.executor.schedule.ScheduleKeeper;
-import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.broker.client.MarkerBugCheck;
@@ -25,6 +23,8 @@ import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.HandlerMetrics;
+import io.tailrace.executor.schedule.DeclaredSchedules;
+import io.tailrace.executor.schedule.ScheduleKeeper;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
@@ -229,7 +229,8 @@ public final class CommandExecutor implements Part {
             workers.closeOnStop(new SecretScrubber(config, workers.pool(), workers.metrics, clock))
                     .start();
         }
-        workers.closeOnStop(new ScheduleKeeper(config, handlers, workers.pool(), registry)).start();
+        workers.closeOnStop(new ScheduleKeeper(config, handlers, workers.pool(), registry))
+                .start();
         workers.closeOnStop(new CheckpointWriter(config));
         workers.consume(consumerSpec);
         workers.closeOnStop(peers.start());

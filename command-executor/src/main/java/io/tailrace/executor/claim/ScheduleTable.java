@@ -40,7 +40,14 @@ public record ScheduleTable(Connection connection, TableNames tables) {
     }
 
     /** What a plan depends on, as one snapshot at the database's time {@code readAt}. */
-    public record Row(ScheduleColumns definition, UUID revision, boolean rejected, Instant countedFrom, Optional<Instant> cursor, int pending, Instant readAt) {}
+    public record Row(
+            ScheduleColumns definition,
+            UUID revision,
+            boolean rejected,
+            Instant countedFrom,
+            Optional<Instant> cursor,
+            int pending,
+            Instant readAt) {}
 
     /** The values of a schedule's gauges. */
     public record Measure(boolean invalid, long overdueMillis, long lastSuccessMillis) {}
@@ -49,11 +56,16 @@ public record ScheduleTable(Connection connection, TableNames tables) {
         List<Object> arguments = new ArrayList<>();
         ScheduleColumns.arguments(schedule).forEach(text -> arguments.add(Sql.text(text.orElse(null))));
         arguments.add(standing.name().toLowerCase(Locale.ROOT));
-        return Sql.one(connection, call("adopt_schedule", ScheduleColumns.PLACEHOLDERS + ", ?"), row -> Adoption.valueOf(row.getString(1)), arguments.toArray());
+        return Sql.one(
+                connection,
+                call("adopt_schedule", ScheduleColumns.PLACEHOLDERS + ", ?"),
+                row -> Adoption.valueOf(row.getString(1)),
+                arguments.toArray());
     }
 
     public List<String> due(Collection<String> declared, boolean withInvalid) throws SQLException {
-        return Sql.list(connection, call("due_schedules", "?, ?"), row -> row.getString(1), texts(declared), withInvalid);
+        return Sql.list(
+                connection, call("due_schedules", "?, ?"), row -> row.getString(1), texts(declared), withInvalid);
     }
 
     /** Leaves out a schedule that has been paused or has ended since it was found due. */
@@ -88,12 +100,20 @@ public record ScheduleTable(Connection connection, TableNames tables) {
     }
 
     public Map<String, Measure> measure(int max) throws SQLException {
-        return Sql.map(connection, call("measure_schedules", "?"), String.class,
-                row -> new Measure(row.getBoolean("invalid"), row.getLong("overdue_ms"), row.getLong("last_success_ms")), max);
+        return Sql.map(
+                connection,
+                call("measure_schedules", "?"),
+                String.class,
+                row -> new Measure(
+                        row.getBoolean("invalid"), row.getLong("overdue_ms"), row.getLong("last_success_ms")),
+                max);
     }
 
     public Instant now() throws SQLException {
-        return Sql.one(connection, "SELECT pg_catalog.clock_timestamp() AS now", row -> ScheduleSql.instant(row, "now").orElseThrow());
+        return Sql.one(
+                connection,
+                "SELECT pg_catalog.clock_timestamp() AS now",
+                row -> ScheduleSql.instant(row, "now").orElseThrow());
     }
 
     private String call(String function, String placeholders) {
@@ -101,7 +121,8 @@ public record ScheduleTable(Connection connection, TableNames tables) {
     }
 
     private Array texts(Collection<?> values) throws SQLException {
-        return connection.createArrayOf("text", values.stream().map(Object::toString).toArray());
+        return connection.createArrayOf(
+                "text", values.stream().map(Object::toString).toArray());
     }
 
     private static Row row(ResultSet row) throws SQLException {

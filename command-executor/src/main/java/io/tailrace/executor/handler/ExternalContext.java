@@ -1,8 +1,8 @@
 package io.tailrace.executor.handler;
 
 import io.tailrace.contract.schedule.Occurrence;
-import java.util.Optional;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 

@@ -1,8 +1,7 @@
 package io.tailrace.executor.handler;
 
-import java.util.TreeMap;
-import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.schedule.Schedule;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -226,7 +226,8 @@ public final class Handlers {
          */
         public Builder add(Schedule schedule) {
             if (schedules.putIfAbsent(schedule.name(), schedule) != null) {
-                throw new IllegalArgumentException("two schedules are named '%s'; rename one of them".formatted(schedule.name()));
+                throw new IllegalArgumentException(
+                        "two schedules are named '%s'; rename one of them".formatted(schedule.name()));
             }
             return this;
         }

@@ -1,6 +1,5 @@
 package io.tailrace.executor.schedule;
 
-import io.tailrace.executor.claim.ScheduleTable;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.SafeText;
@@ -8,10 +7,11 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.schedule.SchedulePlan;
-import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.claim.ScheduleTable;
 import io.tailrace.executor.claim.ScheduleTable.Adoption;
 import io.tailrace.executor.claim.ScheduleTable.Row;
 import io.tailrace.executor.claim.ScheduleTable.Standing;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.postgres.ScheduleSql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -65,7 +65,10 @@ public final class ScheduleKeeper implements AutoCloseable {
     private final DataSource pool;
     private final ScheduleMetrics metrics;
     private final LongSupplier nanoTime;
-    private final BackgroundLoop loop = BackgroundLoop.paced("tailrace-executor-schedules", FAILURE_PAUSE, this::poll,
+    private final BackgroundLoop loop = BackgroundLoop.paced(
+            "tailrace-executor-schedules",
+            FAILURE_PAUSE,
+            this::poll,
             bug -> LOG.error("Unexpected error while advancing schedules; will retry", bug));
 
     /** The last answer to each declaration. Until it has one, the stored definition may be outdated, and is not advanced. */
@@ -86,7 +89,12 @@ public final class ScheduleKeeper implements AutoCloseable {
         this(config.source(), DeclaredSchedules.of(config, handlers), pool, registry, System::nanoTime);
     }
 
-    ScheduleKeeper(SourceConfig source, List<Schedule> declared, DataSource pool, MeterRegistry registry, LongSupplier nanoTime) {
+    ScheduleKeeper(
+            SourceConfig source,
+            List<Schedule> declared,
+            DataSource pool,
+            MeterRegistry registry,
+            LongSupplier nanoTime) {
         this.source = source;
         this.declared = declared;
         this.pool = pool;
@@ -139,7 +147,8 @@ public final class ScheduleKeeper implements AutoCloseable {
         if (reviews) {
             review(table);
         }
-        // The lock may be that of a keeper that only settles the row. One early poll keeps the instant from being missed.
+        // The lock may be that of a keeper that only settles the row. One early poll keeps the instant from being
+        // missed.
         pollsEarly = !advancedAll && !pollsEarly;
         // At most a second, even if the clock was set back meanwhile.
         long millis = Math.min(1000, Duration.between(table.now(), nextSecond).toMillis() + 1);
@@ -148,7 +157,10 @@ public final class ScheduleKeeper implements AutoCloseable {
 
     private void review(ScheduleTable table) throws SQLException {
         for (String name : table.rewind()) {
-            LOG.warn("Schedule {} was over a day ahead of the database's clock, and now counts from the present: source={}", name, source.name());
+            LOG.warn(
+                    "Schedule {} was over a day ahead of the database's clock, and now counts from the present: source={}",
+                    name,
+                    source.name());
         }
         Map<String, ScheduleTable.Measure> measures = table.measure(ScheduleMetrics.MAX_SCHEDULES);
         metrics.update(measures);
@@ -169,11 +181,26 @@ public final class ScheduleKeeper implements AutoCloseable {
             return;
         }
         switch (adoption) {
-            case OVERRULED -> LOG.warn("Another executor declares schedule {} differently; its definition applies until about 90 s after"
-                    + " the last such executor has stopped: source={}", schedule.name(), source.name());
-            case TAKEN_OVER -> LOG.warn("Schedule {} was declared in SQL; this executor's definition has replaced it: source={}", schedule.name(), source.name());
-            case CREATED, CHANGED, UNCHANGED -> LOG.info("Declared schedule {}; next={} source={}", schedule,
-                    schedule.timing().next(table.now()).map(Instant::toString).orElse("never"), source.name());
+            case OVERRULED ->
+                LOG.warn(
+                        "Another executor declares schedule {} differently; its definition applies until about 90 s after"
+                                + " the last such executor has stopped: source={}",
+                        schedule.name(),
+                        source.name());
+            case TAKEN_OVER ->
+                LOG.warn(
+                        "Schedule {} was declared in SQL; this executor's definition has replaced it: source={}",
+                        schedule.name(),
+                        source.name());
+            case CREATED, CHANGED, UNCHANGED ->
+                LOG.info(
+                        "Declared schedule {}; next={} source={}",
+                        schedule,
+                        schedule.timing()
+                                .next(table.now())
+                                .map(Instant::toString)
+                                .orElse("never"),
+                        source.name());
         }
     }
 
@@ -208,12 +235,17 @@ public final class ScheduleKeeper implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             if (!row.rejected()) {
                 table.reject(row, String.valueOf(e.getMessage()));
-                LOG.error("Schedule {} is invalid, and inserts no commands until it is declared correctly: source={} {}", row.definition().name(), source.name(), e.getMessage());
+                LOG.error(
+                        "Schedule {} is invalid, and inserts no commands until it is declared correctly: source={} {}",
+                        row.definition().name(),
+                        source.name(),
+                        e.getMessage());
             }
             return true;
         }
         SchedulePlan plan = SchedulePlan.of(schedule, row.countedFrom(), row.cursor(), row.pending(), row.readAt());
-        boolean changesNothing = !row.rejected() && row.cursor().isPresent() && plan.next().equals(row.cursor());
+        boolean changesNothing =
+                !row.rejected() && row.cursor().isPresent() && plan.next().equals(row.cursor());
         return changesNothing || table.advance(row, plan);
     }
 
@@ -223,7 +255,11 @@ public final class ScheduleKeeper implements AutoCloseable {
             throw error;
         }
         if (failingSchedules.add(name)) {
-            LOG.warn("Failed to declare or advance schedule {}; will retry: source={} {}", name, source.name(), describe(error));
+            LOG.warn(
+                    "Failed to declare or advance schedule {}; will retry: source={} {}",
+                    name,
+                    source.name(),
+                    describe(error));
         }
     }
 
@@ -246,6 +282,8 @@ public final class ScheduleKeeper implements AutoCloseable {
 
     /** Only the first line, because the detail may quote a payload. */
     private static String describe(SQLException error) {
-        return "sqlState=" + error.getSQLState() + " " + SafeText.singleLine(String.valueOf(error.getMessage()).lines().findFirst().orElse(""));
+        return "sqlState=" + error.getSQLState() + " "
+                + SafeText.singleLine(
+                        String.valueOf(error.getMessage()).lines().findFirst().orElse(""));
     }
 }

@@ -44,15 +44,21 @@ final class ScheduleMetrics implements AutoCloseable {
     private List<Gauge> register(String name) {
         return List.of(
                 gauge("overdue", name, measure -> measure.overdueMillis() / 1000.0)
-                        .description("For how long the schedule has owed a success").baseUnit("seconds").register(registry),
+                        .description("For how long the schedule has owed a success")
+                        .baseUnit("seconds")
+                        .register(registry),
                 gauge("last.success.timestamp", name, measure -> measure.lastSuccessMillis() / 1000.0)
-                        .description("When a command of the schedule last completed; 0 if none has").baseUnit("seconds").register(registry),
+                        .description("When a command of the schedule last completed; 0 if none has")
+                        .baseUnit("seconds")
+                        .register(registry),
                 gauge("invalid", name, measure -> measure.invalid() ? 1 : 0)
-                        .description("1 if executors cannot read the schedule's definition").register(registry));
+                        .description("1 if executors cannot read the schedule's definition")
+                        .register(registry));
     }
 
     private Gauge.Builder<?> gauge(String metric, String name, ToDoubleFunction<Measure> value) {
-        return Gauge.builder("tailrace.schedule." + metric, () -> value.applyAsDouble(measures.getOrDefault(name, REMOVED)))
+        return Gauge.builder(
+                        "tailrace.schedule." + metric, () -> value.applyAsDouble(measures.getOrDefault(name, REMOVED)))
                 .tags("source", source, "schedule", name);
     }
 

@@ -41,7 +41,12 @@ abstract class KeeperFixture {
     @BeforeEach
     void migrate(Stack given) throws SQLException {
         stack = given;
-        TailraceConfig config = ExecutorTestConfigs.of(stack.namespace(), stack.postgres().port(), stack.database(), "unused.invalid:9092", ExecutorTestConfigs.executor(1));
+        TailraceConfig config = ExecutorTestConfigs.of(
+                stack.namespace(),
+                stack.postgres().port(),
+                stack.database(),
+                "unused.invalid:9092",
+                ExecutorTestConfigs.executor(1));
         source = config.source();
         connection = stack.connect();
         Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Ownership.of(config.namespace(), stack.database()));
@@ -75,7 +80,10 @@ abstract class KeeperFixture {
 
     /** Returns the year for which each command runs. */
     List<Integer> years() throws SQLException {
-        return Sql.list(connection, "SELECT extract(year FROM run_at AT TIME ZONE 'UTC')::int FROM tailrace.internal_command ORDER BY 1", row -> row.getInt(1));
+        return Sql.list(
+                connection,
+                "SELECT extract(year FROM run_at AT TIME ZONE 'UTC')::int FROM tailrace.internal_command ORDER BY 1",
+                row -> row.getInt(1));
     }
 
     String select(String rest) throws SQLException {

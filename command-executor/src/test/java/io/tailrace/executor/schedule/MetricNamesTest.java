@@ -1,7 +1,7 @@
 package io.tailrace.executor.schedule;
 
-import io.tailrace.executor.claim.ScheduleTable;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.executor.claim.ScheduleTable;
 import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.ReleasedSurface;
 import java.util.Map;
@@ -16,6 +16,7 @@ class MetricNamesTest {
         new ScheduleMetrics(registry, "shop").update(Map.of("report", new ScheduleTable.Measure(false, 0, 0)));
 
         MetricsReference.assertListed("Schedules", registry);
-        ReleasedSurface.of("metrics", "tailrace_schedule_[a-z_]+").assertCompatible(MetricsReference.withLabels(registry));
+        ReleasedSurface.of("metrics", "tailrace_schedule_[a-z_]+")
+                .assertCompatible(MetricsReference.withLabels(registry));
     }
 }

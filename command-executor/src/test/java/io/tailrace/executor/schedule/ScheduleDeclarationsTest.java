@@ -68,7 +68,8 @@ class ScheduleDeclarationsTest extends KeeperFixture {
         assertThat(CLIENT.declare(connection, REPORT)).isTrue();
         assertThat(CLIENT.declare(connection, REPORT)).isFalse();
         ScheduleKeeper keeper = keeper();
-        assertThat(CLIENT.declare(connection, Schedule.cron("report", "a", "0 0 0 1 6 ? 2098"))).isTrue();
+        assertThat(CLIENT.declare(connection, Schedule.cron("report", "a", "0 0 0 1 6 ? 2098")))
+                .isTrue();
         keeper.poll();
         assertThat(listed("next_at")).startsWith("2098");
 
@@ -95,14 +96,16 @@ class ScheduleDeclarationsTest extends KeeperFixture {
     @Test
     void sqlNamesTheMistake() {
         Map.of(
-                "'A', 'a', '@daily'", "name must have",
-                "'a', 'a'", "either cron or every",
-                "'a', 'a', '* * *'", "5 to 7 fields",
-                "'a', 'a', every => '1 month'", "months or years",
-                "'a', 'a', every => '1.5 seconds'", "whole seconds",
-                "'a', 'a', every => '1 day', zone => 'UTC'", "zone has no effect",
-                "'a', 'a', '@daily', missed => 'never'", "once, all or skip",
-                "'a', 'a', '@daily', missed => 'all', overlap => 'skip'", "contradicts")
-                .forEach((arguments, problem) -> assertThatThrownBy(() -> select("tailrace.declare_schedule(" + arguments + ")")).hasMessageContaining(problem));
+                        "'A', 'a', '@daily'", "name must have",
+                        "'a', 'a'", "either cron or every",
+                        "'a', 'a', '* * *'", "5 to 7 fields",
+                        "'a', 'a', every => '1 month'", "months or years",
+                        "'a', 'a', every => '1.5 seconds'", "whole seconds",
+                        "'a', 'a', every => '1 day', zone => 'UTC'", "zone has no effect",
+                        "'a', 'a', '@daily', missed => 'never'", "once, all or skip",
+                        "'a', 'a', '@daily', missed => 'all', overlap => 'skip'", "contradicts")
+                .forEach((arguments, problem) -> assertThatThrownBy(
+                                () -> select("tailrace.declare_schedule(" + arguments + ")"))
+                        .hasMessageContaining(problem));
     }
 }

@@ -2,11 +2,11 @@ package io.tailrace.executor.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.executor.claim.ScheduleTable;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.schedule.SchedulePlan;
+import io.tailrace.executor.claim.ScheduleTable;
 import io.tailrace.testkit.RealParts;
 import java.sql.Connection;
 import java.time.Instant;
@@ -86,16 +86,20 @@ class ScheduleKeeperTest extends KeeperFixture {
     @Test
     void racingKeepersInsertEachInstantOnce() throws Exception {
         List<ScheduleKeeper> keepers = List.of(keeper(), keeper(), keeper());
-        select("tailrace.declare_schedule('s' || n, 'c' || n, '0 0 0 1 1 ? 2001-2003', missed => 'all', overlap => 'allow')"
-                + " FROM generate_series(1, 120) n");
+        select(
+                "tailrace.declare_schedule('s' || n, 'c' || n, '0 0 0 1 1 ? 2001-2003', missed => 'all', overlap => 'allow')"
+                        + " FROM generate_series(1, 120) n");
         makeDue();
 
-        for (Thread thread : keepers.stream().map(keeper -> Daemons.start("keeper", keeper::poll)).toList()) {
+        for (Thread thread : keepers.stream()
+                .map(keeper -> Daemons.start("keeper", keeper::poll))
+                .toList()) {
             thread.join();
         }
 
         assertThat(years()).hasSize(360);
-        assertThat(select("count(DISTINCT (command_name, run_at)) FROM tailrace.internal_command")).isEqualTo("360");
+        assertThat(select("count(DISTINCT (command_name, run_at)) FROM tailrace.internal_command"))
+                .isEqualTo("360");
     }
 
     @Test
@@ -136,7 +140,9 @@ class ScheduleKeeperTest extends KeeperFixture {
 
     @Test
     void boundsPendingCommandsAndHistory() throws Exception {
-        ScheduleKeeper keeper = keeper(Schedule.cron("a", "a", "0 0 0 1-10 * ? 2001").missed(Schedule.Missed.ALL).overlap(Schedule.Overlap.ALLOW));
+        ScheduleKeeper keeper = keeper(Schedule.cron("a", "a", "0 0 0 1-10 * ? 2001")
+                .missed(Schedule.Missed.ALL)
+                .overlap(Schedule.Overlap.ALLOW));
         makeDue();
         keeper.poll();
         assertThat(years()).hasSize(100);

@@ -20,7 +20,8 @@ public final class Schedules {
     private final String removeSql;
 
     Schedules(TableNames tables) {
-        this.declareSql = "SELECT %s(%s) <> 'UNCHANGED'".formatted(tables.qualified("declare_schedule"), ScheduleColumns.PLACEHOLDERS);
+        this.declareSql = "SELECT %s(%s) <> 'UNCHANGED'"
+                .formatted(tables.qualified("declare_schedule"), ScheduleColumns.PLACEHOLDERS);
         this.removeSql = "SELECT %s(?)".formatted(tables.qualified("remove_schedule"));
     }
 
@@ -44,7 +45,8 @@ public final class Schedules {
         return call(connection, removeSql, List.of(Optional.of(TextValidator.checkStorable("name", name))));
     }
 
-    private static boolean call(Connection connection, String sql, List<Optional<String>> arguments) throws SQLException {
+    private static boolean call(Connection connection, String sql, List<Optional<String>> arguments)
+            throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             for (int i = 0; i < arguments.size(); i++) {
                 statement.setString(i + 1, arguments.get(i).orElse(null));

@@ -47,8 +47,27 @@ class RolesTest {
                             "SELECT tailrace.replace_command(:id)",
                             "SELECT tailrace.requeue_command(:id)",
                             "SELECT tailrace.skip_command(:id)")),
-            Map.entry("Declare, change or remove any schedule that no executor has declared", List.of("SELECT tailrace.declare_schedule('a', 'a', '@daily')", "SELECT tailrace.remove_schedule('a')")),
-            Map.entry("List, pause, resume, run or advance schedules", List.of("SELECT tailrace.list_schedules()", "SELECT tailrace.list_occurrences('a')", "SELECT tailrace.pause_schedule('a')", "SELECT tailrace.resume_schedule('a')", "SELECT tailrace.run_schedule_now('a')", "SELECT tailrace.drop_schedule('a')", "SELECT tailrace.advance_schedule('a', :id, '{}', now(), false)", "SELECT tailrace.reject_schedule('a', :id, 'x')", "SELECT tailrace.adopt_schedule('a', 'a', '@daily', NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'starting')", "SELECT tailrace.due_schedules('{}', true)", "SELECT tailrace.settle_schedules(true)", "SELECT tailrace.measure_schedules(1)", "SELECT tailrace.rewind_schedules()")),
+            Map.entry(
+                    "Declare, change or remove any schedule that no executor has declared",
+                    List.of(
+                            "SELECT tailrace.declare_schedule('a', 'a', '@daily')",
+                            "SELECT tailrace.remove_schedule('a')")),
+            Map.entry(
+                    "List, pause, resume, run or advance schedules",
+                    List.of(
+                            "SELECT tailrace.list_schedules()",
+                            "SELECT tailrace.list_occurrences('a')",
+                            "SELECT tailrace.pause_schedule('a')",
+                            "SELECT tailrace.resume_schedule('a')",
+                            "SELECT tailrace.run_schedule_now('a')",
+                            "SELECT tailrace.drop_schedule('a')",
+                            "SELECT tailrace.advance_schedule('a', :id, '{}', now(), false)",
+                            "SELECT tailrace.reject_schedule('a', :id, 'x')",
+                            "SELECT tailrace.adopt_schedule('a', 'a', '@daily', NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'starting')",
+                            "SELECT tailrace.due_schedules('{}', true)",
+                            "SELECT tailrace.settle_schedules(true)",
+                            "SELECT tailrace.measure_schedules(1)",
+                            "SELECT tailrace.rewind_schedules()")),
             Map.entry(
                     "Read the key that signs messages",
                     List.of("SELECT FROM tailrace.message_signing WHERE key IS NOT NULL")),

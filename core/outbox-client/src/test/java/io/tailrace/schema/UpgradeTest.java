@@ -89,7 +89,8 @@ class UpgradeTest {
             SchemaTestDatabase.migrate(stack);
 
             assertThat(SchemaTestDatabase.rows(connection, functions)).containsAll(before);
-            SchemaJdbc.run(connection, "SELECT tailrace.declare_schedule('a', 'a', '@daily'), tailrace.run_schedule_now('a')");
+            SchemaJdbc.run(
+                    connection, "SELECT tailrace.declare_schedule('a', 'a', '@daily'), tailrace.run_schedule_now('a')");
             SchemaJdbc.run(connection, "SET ROLE " + executor);
             SchemaJdbc.run(connection, """
                     SELECT tailrace.await_callers(gen_random_uuid()), tailrace.complete_delivery('a', gen_random_uuid());

@@ -48,11 +48,14 @@ public final class ScheduleSql {
     /** Returns cause and fix if a call failed because the schema is too old, or the role lacks a privilege. */
     public static Optional<String> setupProblem(SQLException error, SourceConfig source) {
         return switch (String.valueOf(error.getSQLState())) {
-            case "42883", "3F000" -> Optional.of("the database %s lacks the functions for schedules; run \"tailrace db migrate\"".formatted(source.database()));
-            case "42501" -> Optional.of(("the role %2$s may not call the functions for schedules;"
-                    + " for an executor or operator, run GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %1$s TO %2$s;"
-                    + " a role that only reads needs list_schedules and list_occurrences")
-                    .formatted(TableNames.quoted(source.tables().schema()), TableNames.quoted(source.user())));
+            case "42883", "3F000" ->
+                Optional.of("the database %s lacks the functions for schedules; run \"tailrace db migrate\""
+                        .formatted(source.database()));
+            case "42501" ->
+                Optional.of(("the role %2$s may not call the functions for schedules;"
+                                + " for an executor or operator, run GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %1$s TO %2$s;"
+                                + " a role that only reads needs list_schedules and list_occurrences")
+                        .formatted(TableNames.quoted(source.tables().schema()), TableNames.quoted(source.user())));
             default -> Optional.empty();
         };
     }

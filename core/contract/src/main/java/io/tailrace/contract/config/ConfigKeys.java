@@ -1,6 +1,5 @@
 package io.tailrace.contract.config;
 
-import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
@@ -12,6 +11,7 @@ import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.route.PartitionKey;
+import io.tailrace.contract.schedule.Schedule;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -444,25 +444,52 @@ final class ConfigKeys {
             "Keeps this process from handling the events of a name or pattern. They wait for an executor that"
                     + " handles them, without using attempts. The value is the reason that operators see.");
 
-    static final ConfigKey<String> SCHEDULE_COMMAND = required("schedules.*.command", ValueType.TEXT, "The name of the command to insert each time.");
-    static final ConfigKey<String> SCHEDULE_CRON = key("schedules.*.cron", ValueType.TEXT, "",
+    static final ConfigKey<String> SCHEDULE_COMMAND =
+            required("schedules.*.command", ValueType.TEXT, "The name of the command to insert each time.");
+    static final ConfigKey<String> SCHEDULE_CRON = key(
+            "schedules.*.cron",
+            ValueType.TEXT,
+            "",
             "When the command is due, as a [cron expression](cron.md) in quotes. Set either this or `every`.");
-    static final ConfigKey<Duration> SCHEDULE_EVERY = add(new ConfigKey<>("schedules.*.every", ValueType.DURATION, null, "none",
+    static final ConfigKey<Duration> SCHEDULE_EVERY = add(new ConfigKey<>(
+            "schedules.*.every",
+            ValueType.DURATION,
+            null,
+            "none",
             "The interval between two commands, in whole seconds. It is counted from 1970-01-01 in UTC, so `1h`"
-            + " means each full hour, and a restart does not shift it."));
-    static final ConfigKey<String> SCHEDULE_ZONE = key("schedules.*.zone", ValueType.TEXT, "UTC", "The time zone of `cron`, such as `Europe/Berlin`.");
-    static final ConfigKey<String> SCHEDULE_KEY = key("schedules.*.key", ValueType.TEXT, "", "The ordering key of the commands, if they must keep an order with other commands.");
-    static final ConfigKey<String> SCHEDULE_PAYLOAD = key("schedules.*.payload", new ValueType<String>("JSON in quotes", text -> text, text -> text), "",
+                    + " means each full hour, and a restart does not shift it."));
+    static final ConfigKey<String> SCHEDULE_ZONE =
+            key("schedules.*.zone", ValueType.TEXT, "UTC", "The time zone of `cron`, such as `Europe/Berlin`.");
+    static final ConfigKey<String> SCHEDULE_KEY = key(
+            "schedules.*.key",
+            ValueType.TEXT,
+            "",
+            "The ordering key of the commands, if they must keep an order with other commands.");
+    static final ConfigKey<String> SCHEDULE_PAYLOAD = key(
+            "schedules.*.payload",
+            new ValueType<String>("JSON in quotes", text -> text, text -> text),
+            "",
             "The payload of the commands, such as `'{\"days\": 7}'`, in at most 65,536 characters. It stays in"
-            + " the database, so keep secrets out of it.");
-    static final ConfigKey<String> SCHEDULE_TENANT_ID = key("schedules.*.tenant-id", ValueType.TEXT, "", "The tenant to which the commands belong.");
-    static final ConfigKey<Schedule.Missed> SCHEDULE_MISSED = key("schedules.*.missed", ValueType.oneOf(Schedule.Missed.class), Schedule.Missed.ONCE,
+                    + " the database, so keep secrets out of it.");
+    static final ConfigKey<String> SCHEDULE_TENANT_ID =
+            key("schedules.*.tenant-id", ValueType.TEXT, "", "The tenant to which the commands belong.");
+    static final ConfigKey<Schedule.Missed> SCHEDULE_MISSED = key(
+            "schedules.*.missed",
+            ValueType.oneOf(Schedule.Missed.class),
+            Schedule.Missed.ONCE,
             "What happens to runs that were missed, for example while no executor ran. `once` makes up the"
-            + " latest, `all` each of them, and `skip` the latest only if it is at most a minute late.");
-    static final ConfigKey<Schedule.Overlap> SCHEDULE_OVERLAP = key("schedules.*.overlap", ValueType.oneOf(Schedule.Overlap.class), Schedule.Overlap.WAIT,
+                    + " latest, `all` each of them, and `skip` the latest only if it is at most a minute late.");
+    static final ConfigKey<Schedule.Overlap> SCHEDULE_OVERLAP = key(
+            "schedules.*.overlap",
+            ValueType.oneOf(Schedule.Overlap.class),
+            Schedule.Overlap.WAIT,
             "What happens to a run while an earlier one is pending. With `wait` it waits, and `missed` then"
-            + " applies. `skip` drops it. `allow` lets up to 100 be pending together.");
-    static final ConfigKey<String> SCHEDULE_SOURCE = add(new ConfigKey<>("schedules.*.source", ValueType.TEXT, null, "the only source",
+                    + " applies. `skip` drops it. `allow` lets up to 100 be pending together.");
+    static final ConfigKey<String> SCHEDULE_SOURCE = add(new ConfigKey<>(
+            "schedules.*.source",
+            ValueType.TEXT,
+            null,
+            "the only source",
             "The name of the source that gets the commands. It is required if there are several."));
 
     static final ConfigKey<String> REDACT_EVENTS = key(

@@ -1,12 +1,12 @@
 package io.tailrace.contract.config;
 
-import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.contract.schedule.Schedule;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

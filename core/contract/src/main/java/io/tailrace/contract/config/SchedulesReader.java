@@ -17,7 +17,8 @@ public final class SchedulesReader {
         List<String> names = sources.stream().map(SourceConfig::name).toList();
         return schedule.source().map(names::contains).orElse(names.size() == 1)
                 ? Optional.empty()
-                : Optional.of("must name the source that gets its commands; set source to " + String.join(" or ", names));
+                : Optional.of(
+                        "must name the source that gets its commands; set source to " + String.join(" or ", names));
     }
 
     static List<Value<Schedule>> read(ConfigSection all, Value<List<SourceConfig>> sources) {
@@ -39,7 +40,9 @@ public final class SchedulesReader {
                         section.get(ConfigKeys.SCHEDULE_MISSED),
                         section.get(ConfigKeys.SCHEDULE_OVERLAP))
                 .parse();
-        Schedule schedule = optional(section, ConfigKeys.SCHEDULE_SOURCE).map(parsed::source).orElse(parsed);
+        Schedule schedule = optional(section, ConfigKeys.SCHEDULE_SOURCE)
+                .map(parsed::source)
+                .orElse(parsed);
         sourceProblem(schedule, sources.get()).ifPresent(section::report);
         return schedule;
     }

@@ -1,8 +1,8 @@
 package io.tailrace.contract.config;
 
-import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.schedule.Schedule;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,21 +67,36 @@ public record TailraceConfig(
 
     /** Creates a configuration without schedules. */
     public TailraceConfig(
-        Namespace namespace,
-        List<SourceConfig> sources,
-        KafkaConfig kafka,
-        TopicsConfig topics,
-        OutboxConfig outbox,
-        EngineConfig engine,
-        RouterConfig router,
-        ExecutorConfig executor,
-        List<SubscriptionConfig> subscriptions,
-        RedactConfig redact,
-        RetentionConfig retention,
-        HttpConfig http,
-        ConsoleConfig console,
-        VerifyConfig verify) {
-        this(namespace, sources, kafka, topics, outbox, engine, router, executor, subscriptions, redact, retention, http, console, verify, List.of());
+            Namespace namespace,
+            List<SourceConfig> sources,
+            KafkaConfig kafka,
+            TopicsConfig topics,
+            OutboxConfig outbox,
+            EngineConfig engine,
+            RouterConfig router,
+            ExecutorConfig executor,
+            List<SubscriptionConfig> subscriptions,
+            RedactConfig redact,
+            RetentionConfig retention,
+            HttpConfig http,
+            ConsoleConfig console,
+            VerifyConfig verify) {
+        this(
+                namespace,
+                sources,
+                kafka,
+                topics,
+                outbox,
+                engine,
+                router,
+                executor,
+                subscriptions,
+                redact,
+                retention,
+                http,
+                console,
+                verify,
+                List.of());
     }
 
     /** Creates a configuration with the default settings for verification. */
@@ -257,7 +272,22 @@ public record TailraceConfig(
 
     /** Returns a copy with the given schedules. */
     public TailraceConfig scheduling(List<Schedule> newSchedules) {
-        return new TailraceConfig(namespace, sources, kafka, topics, outbox, engine, router, executor, subscriptions, redact, retention, http, console, verify, newSchedules);
+        return new TailraceConfig(
+                namespace,
+                sources,
+                kafka,
+                topics,
+                outbox,
+                engine,
+                router,
+                executor,
+                subscriptions,
+                redact,
+                retention,
+                http,
+                console,
+                verify,
+                newSchedules);
     }
 
     public List<String> subscriptionNames() {

@@ -55,7 +55,14 @@ public final class Schedule {
     private final Missed missed;
     private final Overlap overlap;
 
-    private Schedule(Required required, @Nullable String key, @Nullable String json, @Nullable String tenantId, @Nullable String source, Missed missed, Overlap overlap) {
+    private Schedule(
+            Required required,
+            @Nullable String key,
+            @Nullable String json,
+            @Nullable String tenantId,
+            @Nullable String source,
+            Missed missed,
+            Overlap overlap) {
         if (missed == Missed.ALL && overlap == Overlap.SKIP) {
             throw new IllegalArgumentException("missed all contradicts overlap skip; set overlap to wait or allow");
         }
@@ -89,7 +96,8 @@ public final class Schedule {
                     + " and begin with a letter or digit");
         }
         String valid = RowName.command(command).match(RowName::text, problem -> {
-            throw new IllegalArgumentException("'%s' cannot be the name of a command: %s".formatted(SafeText.of(command), problem));
+            throw new IllegalArgumentException(
+                    "'%s' cannot be the name of a command: %s".formatted(SafeText.of(command), problem));
         });
         return new Schedule(new Required(name, valid, timing), null, null, null, null, Missed.ONCE, Overlap.WAIT);
     }
@@ -169,7 +177,8 @@ public final class Schedule {
             throw new IllegalArgumentException(field + " must have 1 to " + maxLength + " characters");
         }
         if (text.indexOf('\0') >= 0 || !StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
-            throw new IllegalArgumentException(field + " contains a NUL or an unpaired surrogate, which PostgreSQL cannot store as text");
+            throw new IllegalArgumentException(
+                    field + " contains a NUL or an unpaired surrogate, which PostgreSQL cannot store as text");
         }
         return text;
     }

@@ -10,7 +10,17 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** A schedule as the table or the configuration file holds it, which may be invalid. Absent values are empty. */
-public record ScheduleColumns(String name, String command, Optional<String> cron, Optional<Duration> every, Optional<String> zone, Optional<String> key, Optional<String> payload, Optional<String> tenantId, Schedule.Missed missed, Schedule.Overlap overlap) {
+public record ScheduleColumns(
+        String name,
+        String command,
+        Optional<String> cron,
+        Optional<Duration> every,
+        Optional<String> zone,
+        Optional<String> key,
+        Optional<String> payload,
+        Optional<String> tenantId,
+        Schedule.Missed missed,
+        Schedule.Overlap overlap) {
 
     /** The placeholders for {@link #arguments}. */
     public static final String PLACEHOLDERS = "?, ?, ?, ?::interval, ?, ?, ?::json, ?, ?, ?";
@@ -52,7 +62,9 @@ public record ScheduleColumns(String name, String command, Optional<String> cron
         try {
             return ZoneId.of(id);
         } catch (DateTimeException e) {
-            throw new IllegalArgumentException("the zone '%s' is not known; write a name such as Europe/Berlin or UTC".formatted(SafeText.of(id)), e);
+            throw new IllegalArgumentException(
+                    "the zone '%s' is not known; write a name such as Europe/Berlin or UTC".formatted(SafeText.of(id)),
+                    e);
         }
     }
 }

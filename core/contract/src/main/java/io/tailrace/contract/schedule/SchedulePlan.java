@@ -33,7 +33,8 @@ public record SchedulePlan(List<Instant> due, Optional<Instant> next, boolean sk
      * @param cursor the oldest instant that is still owed, which may be one of an earlier timing; empty for a new schedule
      * @param pending how many of the schedule's commands are pending
      */
-    public static SchedulePlan of(Schedule schedule, Instant countedFrom, Optional<Instant> cursor, int pending, Instant now) {
+    public static SchedulePlan of(
+            Schedule schedule, Instant countedFrom, Optional<Instant> cursor, int pending, Instant now) {
         Timing timing = schedule.timing();
         Optional<Instant> next = cursor.or(() -> timing.next(countedFrom));
         int room = (schedule.overlap() == Schedule.Overlap.ALLOW ? MAX_PENDING : 1) - pending;
@@ -50,8 +51,13 @@ public record SchedulePlan(List<Instant> due, Optional<Instant> next, boolean sk
         }
         Instant first = next.orElseThrow();
         Instant latest = timing.latest(later(first, countedFrom), now).orElse(first);
-        boolean runs = room > 0 && (schedule.missed() == Schedule.Missed.ONCE || !latest.plus(GRACE).isBefore(now));
-        return new SchedulePlan(runs ? List.of(latest) : List.of(), timing.next(later(now, countedFrom)), !runs || !latest.equals(first));
+        boolean runs = room > 0
+                && (schedule.missed() == Schedule.Missed.ONCE
+                        || !latest.plus(GRACE).isBefore(now));
+        return new SchedulePlan(
+                runs ? List.of(latest) : List.of(),
+                timing.next(later(now, countedFrom)),
+                !runs || !latest.equals(first));
     }
 
     private static boolean isDue(Optional<Instant> instant, Instant now) {

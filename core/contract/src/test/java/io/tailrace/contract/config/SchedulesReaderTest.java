@@ -15,11 +15,21 @@ class SchedulesReaderTest {
 
     @Test
     void readsEveryKeyAndCopiesKeepIt() {
-        TailraceConfig config = ConfigFixture.read(with("cron=0 2 * * *;zone=Europe/Berlin;key=k;payload=[7];tenant-id=t;missed=all;overlap=allow;source=shop"));
+        TailraceConfig config = ConfigFixture.read(
+                with(
+                        "cron=0 2 * * *;zone=Europe/Berlin;key=k;payload=[7];tenant-id=t;missed=all;overlap=allow;source=shop"));
 
-        assertThat(config.of(config.source()).with(config.router()).subscribing(List.of()).schedules())
+        assertThat(config.of(config.source())
+                        .with(config.router())
+                        .subscribing(List.of())
+                        .schedules())
                 .containsExactly(Schedule.cron("report", "reports.nightly", "0 2 * * *", ZoneId.of("Europe/Berlin"))
-                        .key("k").json("[7]").tenantId("t").missed(Schedule.Missed.ALL).overlap(Schedule.Overlap.ALLOW).source("shop"));
+                        .key("k")
+                        .json("[7]")
+                        .tenantId("t")
+                        .missed(Schedule.Missed.ALL)
+                        .overlap(Schedule.Overlap.ALLOW)
+                        .source("shop"));
     }
 
     @ParameterizedTest
@@ -35,7 +45,10 @@ class SchedulesReaderTest {
             every=1h;source=books            | set source to shop
             """)
     void namesTheMistake(String keys, String problem) {
-        assertThat(ConfigFixture.problems(with(keys))).singleElement().asString().contains("schedules.report", problem);
+        assertThat(ConfigFixture.problems(with(keys)))
+                .singleElement()
+                .asString()
+                .contains("schedules.report", problem);
     }
 
     private static Map<String, Object> with(String keys) {

@@ -37,8 +37,22 @@ class SchedulePlanTest {
             # The clock was set back.
             ONCE | WAIT  | 500 | 77  | 0   | 260 | [77]            | 600 | false
             """)
-    void followsTheRules(Schedule.Missed missed, Schedule.Overlap overlap, long countedFrom, @Nullable Long cursor, int pending, long now, String due, long next, boolean skipped) {
-        SchedulePlan plan = SchedulePlan.of(EVERY_100.missed(missed).overlap(overlap), Instant.ofEpochSecond(countedFrom), Optional.ofNullable(cursor).map(Instant::ofEpochSecond), pending, Instant.ofEpochSecond(now));
+    void followsTheRules(
+            Schedule.Missed missed,
+            Schedule.Overlap overlap,
+            long countedFrom,
+            @Nullable Long cursor,
+            int pending,
+            long now,
+            String due,
+            long next,
+            boolean skipped) {
+        SchedulePlan plan = SchedulePlan.of(
+                EVERY_100.missed(missed).overlap(overlap),
+                Instant.ofEpochSecond(countedFrom),
+                Optional.ofNullable(cursor).map(Instant::ofEpochSecond),
+                pending,
+                Instant.ofEpochSecond(now));
 
         assertThat(plan.due().stream().map(Instant::getEpochSecond).toList()).hasToString(due);
         assertThat(plan.next()).contains(Instant.ofEpochSecond(next));
@@ -50,6 +64,7 @@ class SchedulePlanTest {
         Occurrence manual = new Occurrence("a", Instant.EPOCH, true);
         assertThat(Occurrence.from(manual.headers())).contains(manual);
         assertThat(Occurrence.from(Map.of())).isEmpty();
-        assertThat(Occurrence.from(Map.of("tailrace.schedule", "a", "tailrace.occurrence", "today"))).isEmpty();
+        assertThat(Occurrence.from(Map.of("tailrace.schedule", "a", "tailrace.occurrence", "today")))
+                .isEmpty();
     }
 }

@@ -1,9 +1,9 @@
 package io.tailrace.operations.schedule;
 
-import io.tailrace.operations.OperationFailedException;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.schedule.ScheduleColumns;
+import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.postgres.ScheduleSql;
 import io.tailrace.postgres.Sql;
@@ -77,7 +77,8 @@ public final class ScheduleAdmin {
     /** Inserts an extra command, also during a pause. */
     public Started runNow(String name) {
         String sql = "SELECT * FROM %s(?)".formatted(function("run_schedule_now"));
-        Sql.RowMapper<Started> started = row -> new Started(Change.valueOf(row.getString("outcome")), Optional.ofNullable(row.getObject("command_id", UUID.class)));
+        Sql.RowMapper<Started> started = row -> new Started(
+                Change.valueOf(row.getString("outcome")), Optional.ofNullable(row.getObject("command_id", UUID.class)));
         return query(writer, "running a schedule", sql, started, name).get(0);
     }
 
@@ -88,10 +89,12 @@ public final class ScheduleAdmin {
     }
 
     private Change change(String operation, String call, Object... parameters) {
-        return query(writer, operation, "SELECT " + call, row -> Change.valueOf(row.getString(1)), parameters).get(0);
+        return query(writer, operation, "SELECT " + call, row -> Change.valueOf(row.getString(1)), parameters)
+                .get(0);
     }
 
-    private <T> List<T> query(OperatorDatabase database, String operation, String sql, Sql.RowMapper<T> mapper, Object... parameters) {
+    private <T> List<T> query(
+            OperatorDatabase database, String operation, String sql, Sql.RowMapper<T> mapper, Object... parameters) {
         return database.call(operation, connection -> {
             try {
                 return Sql.list(connection, sql, mapper, parameters);
@@ -99,7 +102,8 @@ public final class ScheduleAdmin {
                 Optional<String> advice = "55P03".equals(e.getSQLState())
                         ? Optional.of("another transaction has locked the schedule; try again when it has ended")
                         : ScheduleSql.setupProblem(e, source);
-                throw advice.map(text -> new SQLException(text, e.getSQLState(), e)).orElse(e);
+                throw advice.map(text -> new SQLException(text, e.getSQLState(), e))
+                        .orElse(e);
             }
         });
     }
@@ -117,10 +121,13 @@ public final class ScheduleAdmin {
         } catch (IllegalArgumentException e) {
             problem = problem.or(() -> Optional.ofNullable(e.getMessage()));
         }
-        String storedTiming = columns.cron().map(cron -> cron + " (" + columns.zone().orElse("UTC") + ")").orElse("every " + row.getLong("every_seconds") + "s");
+        String storedTiming = columns.cron()
+                .map(cron -> cron + " (" + columns.zone().orElse("UTC") + ")")
+                .orElse("every " + row.getLong("every_seconds") + "s");
         String by = ScheduleSql.text(row, "paused_by").orElse("");
         String note = ScheduleSql.text(row, "pause_note").orElse("");
-        Optional<ScheduleInfo.Pause> pause = ScheduleSql.instant(row, "paused_at").map(since -> new ScheduleInfo.Pause(since, by, note));
+        Optional<ScheduleInfo.Pause> pause =
+                ScheduleSql.instant(row, "paused_at").map(since -> new ScheduleInfo.Pause(since, by, note));
         return new ScheduleInfo(
                 columns.name(),
                 columns.command(),

@@ -15,7 +15,20 @@ import java.util.Optional;
  * @param overdue for how long it has owed a success
  * @param skips how often it has dropped one or more instants
  */
-public record ScheduleInfo(String name, String command, String timingText, Optional<Schedule> definition, State state, String declaredBy, Optional<String> problem, Optional<Pause> pause, Optional<Instant> nextAt, Optional<OccurrenceInfo> last, Optional<Instant> lastSuccessAt, Duration overdue, long skips) {
+public record ScheduleInfo(
+        String name,
+        String command,
+        String timingText,
+        Optional<Schedule> definition,
+        State state,
+        String declaredBy,
+        Optional<String> problem,
+        Optional<Pause> pause,
+        Optional<Instant> nextAt,
+        Optional<OccurrenceInfo> last,
+        Optional<Instant> lastSuccessAt,
+        Duration overdue,
+        long skips) {
 
     /** A schedule is in the first state that applies. */
     public enum State {

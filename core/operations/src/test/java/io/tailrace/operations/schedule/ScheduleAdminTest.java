@@ -39,13 +39,19 @@ class ScheduleAdminTest {
         assertThat(admin.history("a", 5)).containsExactly(last);
 
         assertThat(admin.remove("a")).isEqualTo(Change.OK);
-        assertThat(List.of(admin.remove("a"), admin.resume("a"), admin.pause("a", "", ""), admin.runNow("a").change())).containsOnly(Change.NOT_FOUND);
+        assertThat(List.of(
+                        admin.remove("a"),
+                        admin.resume("a"),
+                        admin.pause("a", "", ""),
+                        admin.runNow("a").change()))
+                .containsOnly(Change.NOT_FOUND);
     }
 
     @Test
     void explainsWhatItCannotRead(Stack stack) throws Exception {
         ScheduleAdmin admin = new ScheduleAdmin(TableFixture.on(stack).config.source());
-        stack.execute("SELECT tailrace.declare_schedule('b', 'b', '@daily'), tailrace.declare_schedule('a', 'a', '0 0 30 2 *')",
+        stack.execute(
+                "SELECT tailrace.declare_schedule('b', 'b', '@daily'), tailrace.declare_schedule('a', 'a', '0 0 30 2 *')",
                 "UPDATE tailrace.schedule SET next_at = 'infinity'");
         assertThat(admin.list(1)).singleElement().satisfies(info -> {
             assertThat(info.timingText()).isEqualTo("0 0 30 2 * (UTC)");

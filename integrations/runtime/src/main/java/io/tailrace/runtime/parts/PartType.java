@@ -1,6 +1,5 @@
 package io.tailrace.runtime.parts;
 
-import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.Health;
@@ -12,6 +11,7 @@ import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.operations.upkeep.UpkeepMetrics;
 import io.tailrace.router.OutboxRouter;

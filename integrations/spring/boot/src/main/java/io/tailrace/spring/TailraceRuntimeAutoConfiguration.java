@@ -76,8 +76,10 @@ public class TailraceRuntimeAutoConfiguration {
                         .toArray(PartType[]::new));
         registry.ifUnique(builder::meterRegistry);
         if (!handlers.schedules().isEmpty() && !properties.parts().contains(TailraceProperties.Part.EXECUTOR)) {
-            System.getLogger(TailraceRuntimeAutoConfiguration.class.getName()).log(System.Logger.Level.WARNING,
-                    "The Schedule beans have no effect in this process, because tailrace.parts has no executor.");
+            System.getLogger(TailraceRuntimeAutoConfiguration.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "The Schedule beans have no effect in this process, because tailrace.parts has no executor.");
         }
         // The check runs at the start, when Flyway and Liquibase have finished.
         return new TailraceLifecycle(builder, () -> {

@@ -3,7 +3,6 @@ package io.tailrace.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.contract.schedule.Schedule;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.micrometer.tracing.CurrentTraceContext;
@@ -11,6 +10,7 @@ import io.micrometer.tracing.TraceContext;
 import io.micrometer.tracing.Tracer;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.Handlers;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -72,7 +72,8 @@ class AutoConfigurationTest {
     void collectsScheduleBeans() {
         Schedule report = Schedule.cron("report", "reports.nightly", "@daily");
         runner.withBean(Schedule.class, () -> report)
-                .run(context -> assertThat(context.getBean(Handlers.class).schedules()).containsExactly(report));
+                .run(context ->
+                        assertThat(context.getBean(Handlers.class).schedules()).containsExactly(report));
     }
 
     @Test
