@@ -239,7 +239,7 @@ public final class ScheduleKeeper implements AutoCloseable {
                         "Schedule {} is invalid, and inserts no commands until it is declared correctly: source={} {}",
                         row.definition().name(),
                         source.name(),
-                        e.getMessage());
+                        SafeText.singleLine(String.valueOf(e.getMessage())));
             }
             return true;
         }

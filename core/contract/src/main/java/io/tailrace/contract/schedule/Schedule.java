@@ -1,6 +1,5 @@
 package io.tailrace.contract.schedule;
 
-import io.tailrace.contract.SafeText;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.redact.JsonSyntax;
 import io.tailrace.contract.timing.Timing;
@@ -96,8 +95,7 @@ public final class Schedule {
                     + " and begin with a letter or digit");
         }
         String valid = RowName.command(command).match(RowName::text, problem -> {
-            throw new IllegalArgumentException(
-                    "'%s' cannot be the name of a command: %s".formatted(SafeText.of(command), problem));
+            throw new IllegalArgumentException("the command name is invalid: " + problem);
         });
         return new Schedule(new Required(name, valid, timing), null, null, null, null, Missed.ONCE, Overlap.WAIT);
     }

@@ -1,6 +1,5 @@
 package io.tailrace.contract.schedule;
 
-import io.tailrace.contract.SafeText;
 import io.tailrace.contract.timing.Timing;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -62,9 +61,9 @@ public record ScheduleColumns(
         try {
             return ZoneId.of(id);
         } catch (DateTimeException e) {
+            String shown = id.replaceAll("[^ -~]", "?");
             throw new IllegalArgumentException(
-                    "the zone '%s' is not known; write a name such as Europe/Berlin or UTC".formatted(SafeText.of(id)),
-                    e);
+                    "the zone '" + shown + "' is not known; write a name such as Europe/Berlin or UTC", e);
         }
     }
 }

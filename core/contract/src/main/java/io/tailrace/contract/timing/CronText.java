@@ -1,6 +1,5 @@
 package io.tailrace.contract.timing;
 
-import io.tailrace.contract.Plural;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -71,7 +70,7 @@ final class CronText {
                     + " remove any user, command, comment or zone");
         }
         if (count < 5 || count > 7) {
-            throw refusal("has " + Plural.of(count, "field")
+            throw refusal("has " + count + (count == 1 ? " field" : " fields")
                     + "; write 5 (minute, hour, day of month, month, day of week), 6 (second first) or 7 (year last), "
                     + EXAMPLE);
         }

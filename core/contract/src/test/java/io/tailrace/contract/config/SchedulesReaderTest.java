@@ -40,7 +40,7 @@ class SchedulesReaderTest {
             cron=@daily;zone=Berlin          | such as Europe/Berlin
             every=1h;zone=UTC                | zone has no effect
             every=1h;payload={days: 7}       | payload is not JSON
-            every=1h;command=a b             | cannot be the name of a command
+            every=1h;command=a b             | the command name is invalid
             every=1h;missed=all;overlap=skip | contradicts
             every=1h;source=books            | set source to shop
             """)
