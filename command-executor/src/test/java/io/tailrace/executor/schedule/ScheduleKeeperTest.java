@@ -24,11 +24,11 @@ class ScheduleKeeperTest extends KeeperFixture {
         assertThat(years()).isEmpty();
         makeDue();
         keeper.poll();
-        String version = select("xmin FROM tailrace.schedule");
+        String version = select("xmin FROM tailrace.recurring_command");
         keeper.poll();
         assertThat(years()).containsExactly(2001);
         assertThat(listed("state")).isEqualTo("WAITING");
-        assertThat(select("xmin FROM tailrace.schedule")).isEqualTo(version);
+        assertThat(select("xmin FROM tailrace.recurring_command")).isEqualTo(version);
 
         setStatus("PENDING", "DEAD");
         keeper.poll();
@@ -132,7 +132,7 @@ class ScheduleKeeperTest extends KeeperFixture {
         assertThat(listed("state || problem")).contains("INVALID", "Europe/Unknown");
         assertThat(gauge("invalid")).isOne();
 
-        stack.execute("UPDATE tailrace.schedule SET zone = 'UTC'");
+        stack.execute("UPDATE tailrace.recurring_command SET zone = 'UTC'");
         pollAfter(10, keeper);
         assertThat(years()).containsExactly(2001);
         assertThat(gauge("invalid")).isZero();
@@ -151,13 +151,13 @@ class ScheduleKeeperTest extends KeeperFixture {
             keeper.poll();
         }
         assertThat(years()).hasSize(120);
-        assertThat(select("count(*) FROM tailrace.schedule_occurrence")).isEqualTo("100");
+        assertThat(select("count(*) FROM tailrace.recurring_occurrence")).isEqualTo("100");
     }
 
     @Test
     void recoversFromAClockThatWasFarAhead() throws Exception {
         ScheduleKeeper keeper = keeper(REPORT);
-        select("tailrace.advance_schedule(name, revision, ARRAY[next_at], 'infinity', false) FROM tailrace.schedule");
+        select("tailrace.advance_schedule(name, revision, ARRAY[next_at], 'infinity', false) FROM tailrace.recurring_command");
 
         pollAfter(10, keeper);
         keeper.poll();

@@ -54,7 +54,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(14, "inbox_owner", Scope.INBOX, "inbox_owner"),
             versioned(14, "command_keys", Scope.ALL),
             versioned(14, "message_key", Scope.ALL, "message_key"),
-            versioned(15, "schedules", Scope.ALL, "schedule", "schedule_occurrence"),
+            versioned(15, "schedules", Scope.ALL, "recurring_command", "recurring_occurrence"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),

@@ -3,12 +3,12 @@
 
 -- Checks a definition and returns it as a row, with its digest. Only an executor can judge a cron expression or a zone in full.
 CREATE OR REPLACE FUNCTION ${schema}.define_schedule(name text, command_name text, cron text, every interval, zone text,
-        ordering_key text, payload json, tenant_id text, missed text, overlap text) RETURNS ${schema}.schedule
+        ordering_key text, payload json, tenant_id text, missed text, overlap text) RETURNS ${schema}.recurring_command
     LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
     seconds numeric := extract(epoch FROM every);
     problem text;
-    d ${schema}.schedule;
+    d ${schema}.recurring_command;
 BEGIN
     SELECT name, command_name, btrim(regexp_replace(cron, '[[:space:]]+', ' ', 'g')), every,
             CASE WHEN cron IS NOT NULL THEN coalesce(zone, 'UTC') END,
@@ -44,15 +44,15 @@ END
 $sql$;
 
 -- Inserts the schedule and returns null, or else locks the existing row and returns it.
-CREATE OR REPLACE FUNCTION ${schema}.create_or_lock_schedule(d ${schema}.schedule) RETURNS ${schema}.schedule
+CREATE OR REPLACE FUNCTION ${schema}.create_or_lock_schedule(d ${schema}.recurring_command) RETURNS ${schema}.recurring_command
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
-    stored ${schema}.schedule;
+    stored ${schema}.recurring_command;
 BEGIN
     LOOP
-        SELECT * INTO stored FROM ${schema}.schedule s WHERE s.name = d.name FOR UPDATE;
+        SELECT * INTO stored FROM ${schema}.recurring_command s WHERE s.name = d.name FOR UPDATE;
         EXIT WHEN FOUND;
-        INSERT INTO ${schema}.schedule (name, command_name, cron, every, zone, ordering_key, payload, tenant_id, missed, overlap,
+        INSERT INTO ${schema}.recurring_command (name, command_name, cron, every, zone, ordering_key, payload, tenant_id, missed, overlap,
                 declared_by, digest, confirmed_at)
             VALUES (d.name, d.command_name, d.cron, d.every, d.zone, d.ordering_key, d.payload, d.tenant_id, d.missed, d.overlap,
                 d.declared_by, d.digest, d.confirmed_at)
@@ -64,15 +64,15 @@ END
 $sql$;
 
 -- Replaces the definition of a locked row. A new timing counts from now, but a cursor that is due stays as one owed instant.
-CREATE OR REPLACE FUNCTION ${schema}.change_schedule(d ${schema}.schedule) RETURNS void
+CREATE OR REPLACE FUNCTION ${schema}.change_schedule(d ${schema}.recurring_command) RETURNS void
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
     moment timestamptz := clock_timestamp();
 BEGIN
-    UPDATE ${schema}.schedule s
+    UPDATE ${schema}.recurring_command s
         SET counted_from = greatest(moment, s.last_due_at), next_at = CASE WHEN s.next_at <= moment THEN s.next_at END
         WHERE s.name = d.name AND (s.cron, s.every, s.zone) IS DISTINCT FROM (d.cron, d.every, d.zone);
-    UPDATE ${schema}.schedule s SET command_name = d.command_name, cron = d.cron, every = d.every, zone = d.zone,
+    UPDATE ${schema}.recurring_command s SET command_name = d.command_name, cron = d.cron, every = d.every, zone = d.zone,
             ordering_key = d.ordering_key, payload = d.payload, tenant_id = d.tenant_id, missed = d.missed, overlap = d.overlap,
             declared_by = d.declared_by, digest = d.digest, previous_digest = d.previous_digest, confirmed_at = d.confirmed_at,
             problem = NULL, revision = DEFAULT
@@ -80,7 +80,7 @@ BEGIN
 END
 $sql$;
 
-CREATE OR REPLACE FUNCTION ${schema}.require_sql_schedule(stored ${schema}.schedule) RETURNS void
+CREATE OR REPLACE FUNCTION ${schema}.require_sql_schedule(stored ${schema}.recurring_command) RETURNS void
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
     IF stored.declared_by = 'executor' THEN
@@ -103,11 +103,11 @@ CREATE OR REPLACE FUNCTION ${schema}.declare_schedule(name text, command_name te
         tenant_id text DEFAULT NULL, missed text DEFAULT 'once', overlap text DEFAULT 'wait') RETURNS text
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
-    d ${schema}.schedule :=
+    d ${schema}.recurring_command :=
         ${schema}.define_schedule(name, command_name, cron, every, zone, ordering_key, payload, tenant_id, missed, overlap);
-    stored ${schema}.schedule;
+    stored ${schema}.recurring_command;
 BEGIN
-    IF EXISTS (SELECT FROM ${schema}.schedule s WHERE s.name = d.name AND s.digest = d.digest AND s.declared_by = 'sql') THEN
+    IF EXISTS (SELECT FROM ${schema}.recurring_command s WHERE s.name = d.name AND s.digest = d.digest AND s.declared_by = 'sql') THEN
         RETURN 'UNCHANGED';
     END IF;
     d.declared_by := 'sql';
@@ -126,9 +126,9 @@ $sql$;
 CREATE OR REPLACE FUNCTION ${schema}.remove_schedule(name text) RETURNS boolean
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
-    stored ${schema}.schedule;
+    stored ${schema}.recurring_command;
 BEGIN
-    DELETE FROM ${schema}.schedule s WHERE s.name = remove_schedule.name RETURNING s.* INTO stored;
+    DELETE FROM ${schema}.recurring_command s WHERE s.name = remove_schedule.name RETURNING s.* INTO stored;
     PERFORM ${schema}.require_sql_schedule(stored);
     RETURN stored.name IS NOT NULL;
 END
@@ -142,11 +142,11 @@ CREATE OR REPLACE FUNCTION ${schema}.adopt_schedule(name text, command_name text
         ordering_key text, payload json, tenant_id text, missed text, overlap text, standing text) RETURNS text
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '250ms' AS $sql$
 DECLARE
-    d ${schema}.schedule :=
+    d ${schema}.recurring_command :=
         ${schema}.define_schedule(name, command_name, cron, every, zone, ordering_key, payload, tenant_id, missed, overlap);
-    stored ${schema}.schedule;
+    stored ${schema}.recurring_command;
 BEGIN
-    IF EXISTS (SELECT FROM ${schema}.schedule s WHERE s.name = d.name AND s.digest = d.digest
+    IF EXISTS (SELECT FROM ${schema}.recurring_command s WHERE s.name = d.name AND s.digest = d.digest
             AND s.confirmed_at BETWEEN clock_timestamp() - interval '30 seconds' AND clock_timestamp()) THEN
         RETURN 'UNCHANGED';
     END IF;
@@ -159,7 +159,7 @@ BEGIN
         PERFORM ${schema}.change_schedule(d);
         RETURN 'TAKEN_OVER';
     ELSIF stored.digest = d.digest THEN
-        UPDATE ${schema}.schedule s SET confirmed_at = d.confirmed_at WHERE s.name = d.name;
+        UPDATE ${schema}.recurring_command s SET confirmed_at = d.confirmed_at WHERE s.name = d.name;
         RETURN 'UNCHANGED';
     ELSIF ${schema}.is_schedule_confirmed(stored.confirmed_at) THEN
         IF standing <> 'starting' OR stored.previous_digest = d.digest THEN
@@ -177,11 +177,11 @@ $sql$;
 CREATE OR REPLACE FUNCTION ${schema}.pause_schedule(name text, "by" text DEFAULT NULL, note text DEFAULT NULL) RETURNS text
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' AS $sql$
 BEGIN
-    PERFORM FROM ${schema}.schedule s WHERE s.name = pause_schedule.name FOR UPDATE;
+    PERFORM FROM ${schema}.recurring_command s WHERE s.name = pause_schedule.name FOR UPDATE;
     IF NOT FOUND THEN
         RETURN 'NOT_FOUND';
     END IF;
-    UPDATE ${schema}.schedule s SET paused_at = clock_timestamp(), paused_by = "by", pause_note = note, revision = DEFAULT
+    UPDATE ${schema}.recurring_command s SET paused_at = clock_timestamp(), paused_by = "by", pause_note = note, revision = DEFAULT
         WHERE s.name = pause_schedule.name AND s.paused_at IS NULL;
     RETURN CASE WHEN FOUND THEN 'OK' ELSE 'UNCHANGED' END;
 END
@@ -191,11 +191,11 @@ $sql$;
 CREATE OR REPLACE FUNCTION ${schema}.resume_schedule(name text) RETURNS text
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' AS $sql$
 BEGIN
-    PERFORM FROM ${schema}.schedule s WHERE s.name = resume_schedule.name FOR UPDATE;
+    PERFORM FROM ${schema}.recurring_command s WHERE s.name = resume_schedule.name FOR UPDATE;
     IF NOT FOUND THEN
         RETURN 'NOT_FOUND';
     END IF;
-    UPDATE ${schema}.schedule s SET paused_at = NULL, paused_by = NULL, pause_note = NULL, next_at = NULL, unmet_since = NULL,
+    UPDATE ${schema}.recurring_command s SET paused_at = NULL, paused_by = NULL, pause_note = NULL, next_at = NULL, unmet_since = NULL,
             counted_from = greatest(clock_timestamp(), s.last_due_at), revision = DEFAULT
         WHERE s.name = resume_schedule.name AND s.paused_at IS NOT NULL;
     RETURN CASE WHEN FOUND THEN 'OK' ELSE 'UNCHANGED' END;
@@ -206,11 +206,11 @@ $sql$;
 CREATE OR REPLACE FUNCTION ${schema}.drop_schedule(name text) RETURNS text
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' AS $sql$
 BEGIN
-    PERFORM FROM ${schema}.schedule s WHERE s.name = drop_schedule.name FOR UPDATE;
+    PERFORM FROM ${schema}.recurring_command s WHERE s.name = drop_schedule.name FOR UPDATE;
     IF NOT FOUND THEN
         RETURN 'NOT_FOUND';
     END IF;
-    DELETE FROM ${schema}.schedule s WHERE s.name = drop_schedule.name AND NOT ${schema}.is_schedule_confirmed(s.confirmed_at);
+    DELETE FROM ${schema}.recurring_command s WHERE s.name = drop_schedule.name AND NOT ${schema}.is_schedule_confirmed(s.confirmed_at);
     RETURN CASE WHEN FOUND THEN 'OK' ELSE 'STILL_DECLARED' END;
 END
 $sql$;
@@ -223,7 +223,7 @@ BEGIN
     FOR change IN SELECT pg_catalog.format('ALTER TABLE %s OWNER TO %s', c.oid::regclass, f.proowner::regrole)
             FROM pg_catalog.pg_proc f JOIN pg_catalog.pg_class c ON c.relnamespace = f.pronamespace AND c.relowner <> f.proowner
             WHERE f.oid = pg_catalog.format('%I.new_id()', ${schema_text})::regprocedure
-                AND c.relname IN ('schedule', 'schedule_occurrence')
+                AND c.relname IN ('recurring_command', 'recurring_occurrence')
     LOOP
         EXECUTE change;
     END LOOP;

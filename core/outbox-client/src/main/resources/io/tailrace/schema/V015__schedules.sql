@@ -1,5 +1,5 @@
 -- Recurring commands. The columns up to "overlap" are the definition.
-CREATE TABLE ${schema}.schedule (
+CREATE TABLE ${schema}.recurring_command (
     name            text PRIMARY KEY,
     command_name    text NOT NULL,
     cron            text,
@@ -32,19 +32,19 @@ CREATE TABLE ${schema}.schedule (
     skips           bigint NOT NULL DEFAULT 0,
     CHECK (num_nonnulls(cron, every) = 1)
 );
-CREATE INDEX ON ${schema}.schedule (next_at);
+CREATE INDEX ON ${schema}.recurring_command (next_at);
 
 -- The outcome is copied from the command, because retention deletes that.
-CREATE TABLE ${schema}.schedule_occurrence (
+CREATE TABLE ${schema}.recurring_occurrence (
     command_id  uuid PRIMARY KEY,
-    schedule    text NOT NULL REFERENCES ${schema}.schedule ON DELETE CASCADE,
+    schedule    text NOT NULL REFERENCES ${schema}.recurring_command ON DELETE CASCADE,
     due_at      timestamptz NOT NULL,
     manual      boolean NOT NULL,
     status      text NOT NULL DEFAULT 'PENDING' CHECK (status IN ('PENDING', 'COMPLETED', 'DEAD', 'CANCELLED', 'UNKNOWN')),
     finished_at timestamptz,
     UNIQUE (schedule, due_at, manual)
 );
-CREATE INDEX ON ${schema}.schedule_occurrence (status) WHERE status IN ('PENDING', 'DEAD');
+CREATE INDEX ON ${schema}.recurring_occurrence (status) WHERE status IN ('PENDING', 'DEAD');
 
-COMMENT ON TABLE ${schema}.schedule IS 'Recurring commands. Change them only through the functions.';
-COMMENT ON TABLE ${schema}.schedule_occurrence IS 'The latest commands that each schedule has inserted, and their outcomes.';
+COMMENT ON TABLE ${schema}.recurring_command IS 'Recurring commands. Change them only through the functions.';
+COMMENT ON TABLE ${schema}.recurring_occurrence IS 'The latest commands that each schedule has inserted, and their outcomes.';

@@ -52,7 +52,7 @@ class ScheduleAdminTest {
         ScheduleAdmin admin = new ScheduleAdmin(TableFixture.on(stack).config.source());
         stack.execute(
                 "SELECT tailrace.declare_schedule('b', 'b', '@daily'), tailrace.declare_schedule('a', 'a', '0 0 30 2 *')",
-                "UPDATE tailrace.schedule SET next_at = 'infinity'");
+                "UPDATE tailrace.recurring_command SET next_at = 'infinity'");
         assertThat(admin.list(1)).singleElement().satisfies(info -> {
             assertThat(info.timingText()).isEqualTo("0 0 30 2 * (UTC)");
             assertThat(info.problem()).isPresent();
