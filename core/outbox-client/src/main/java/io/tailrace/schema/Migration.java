@@ -30,6 +30,9 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
 
     static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
 
+    static final Migration SCHEDULES =
+            versioned(15, "schedules", Scope.ALL, "recurring_command", "recurring_occurrence");
+
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
     static final List<Migration> ALL = List.of(
             versioned(1, "inbox", Scope.INBOX, "delivery"),
@@ -54,7 +57,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(14, "inbox_owner", Scope.INBOX, "inbox_owner"),
             versioned(14, "command_keys", Scope.ALL),
             versioned(14, "message_key", Scope.ALL, "message_key"),
-            versioned(15, "schedules", Scope.ALL, "recurring_command", "recurring_occurrence"),
+            SCHEDULES,
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
@@ -97,6 +100,14 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
         return ALL.stream()
                 .filter(migration -> scope.contains(migration.part()))
                 .toList();
+    }
+
+    /** Whether the function with this signature is created only after {@link #SCHEDULES}. */
+    static boolean isScheduleFunction(String signature) {
+        String name = SqlTemplate.literal(signature.substring(0, signature.indexOf('(')));
+        return ALL.stream()
+                .filter(file -> file.description().startsWith("R__schedule"))
+                .anyMatch(file -> file.functionNames().contains(name));
     }
 
     String label() {

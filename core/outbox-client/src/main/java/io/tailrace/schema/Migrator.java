@@ -100,12 +100,12 @@ final class Migrator {
 
     /** CREATE OR REPLACE would overwrite an application's function in a shared schema. */
     private void refuseForeignFunctions(MigrationHistory history, SchemaShape actual) {
-        if (history.has(scope)) {
-            return;
-        }
         List<String> foreign = new ArrayList<>(actual.functions());
         foreign.retainAll(SchemaShape.expected(scope).functions());
-        if (history.has(Scope.INBOX)) {
+        if (history.has(scope)) {
+            boolean addsSchedules = history.needs(Migration.SCHEDULES);
+            foreign.removeIf(function -> !addsSchedules || !Migration.isScheduleFunction(function));
+        } else if (history.has(Scope.INBOX)) {
             foreign.removeAll(SchemaShape.expected(Scope.INBOX).functions());
         }
         if (!foreign.isEmpty()) {

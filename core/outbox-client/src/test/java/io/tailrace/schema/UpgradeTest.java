@@ -1,6 +1,7 @@
 package io.tailrace.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.Sha256;
 import io.tailrace.contract.name.TableNames;
@@ -101,6 +102,21 @@ class UpgradeTest {
             stack.execute(
                     "DROP OWNED BY " + owner + ", " + executor + " CASCADE", "DROP ROLE " + owner + ", " + executor);
         }
+    }
+
+    @Test
+    void upgradeLeavesAnApplicationsOwnSchedulesAlone(Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            installRelease(connection, Scope.ALL, FIRST_RELEASE);
+        }
+        stack.execute(
+                "CREATE TABLE tailrace.schedule (name text PRIMARY KEY)",
+                "CREATE FUNCTION tailrace.remove_schedule(name text) RETURNS boolean RETURN true");
+        assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack))
+                .hasMessageContaining("did not create: remove_schedule(name text). Fix");
+
+        stack.execute("ALTER FUNCTION tailrace.remove_schedule RENAME TO remove_timetable");
+        assertThat(SchemaTestDatabase.migrate(stack).done()).contains("applied V015 schedules");
     }
 
     /** An upgrade does not scan partitions, so their size check stays NOT VALID. */
