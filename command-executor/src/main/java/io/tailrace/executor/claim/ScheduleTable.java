@@ -116,8 +116,10 @@ public record ScheduleTable(Connection connection, TableNames tables) {
                 row -> ScheduleSql.instant(row, "now").orElseThrow());
     }
 
+    /** Behind a pooler the commit is a round trip of its own, so the server must end a transaction whose commit never comes. */
     private String call(String function, String placeholders) {
-        return "SELECT * FROM %s(%s)".formatted(tables.qualified(function), placeholders);
+        String limit = "SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', '10s', true)";
+        return "SELECT * FROM %s(%s) WHERE (%s) IS NOT NULL".formatted(tables.qualified(function), placeholders, limit);
     }
 
     private Array texts(Collection<?> values) throws SQLException {

@@ -125,6 +125,16 @@ class ScheduleKeeperTest extends KeeperFixture {
     }
 
     @Test
+    void limitsTheWaitForACommitThatIsSentSeparately() throws Exception {
+        String limit = "current_setting('idle_in_transaction_session_timeout')";
+        connection.setAutoCommit(false);
+        new ScheduleTable(connection, TableNames.DEFAULT).adopt(REPORT, ScheduleTable.Standing.STARTING);
+        assertThat(select(limit)).isEqualTo("10s");
+        connection.commit();
+        assertThat(select(limit)).isEqualTo("0");
+    }
+
+    @Test
     void invalidScheduleKeepsItsCursorForAKeeperThatCanReadIt() throws Exception {
         select("tailrace.declare_schedule('report', 'a', '0 0 0 1 1 ? 2001', zone => 'Europe/Unknown')");
         makeDue();
