@@ -1,5 +1,6 @@
 package io.tailrace.executor.schedule;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.SafeText;
@@ -59,6 +60,8 @@ public final class ScheduleKeeper implements AutoCloseable {
 
     /** Bounds the payloads in memory, and the age of a snapshot. */
     private static final int BATCH_SIZE = 100;
+
+    private static final String READ_ONLY = "25006";
 
     private final SourceConfig source;
     private final List<Schedule> declared;
@@ -130,6 +133,10 @@ public final class ScheduleKeeper implements AutoCloseable {
             return pause;
         } catch (SQLException e) {
             reachableSinceNanos = nanoTime.getAsLong();
+            if (READ_ONLY.equals(e.getSQLState()) && pool instanceof HikariDataSource hikari) {
+                // Only a new session reaches the new primary. Workers may not notice, because no command is inserted.
+                hikari.getHikariPoolMXBean().softEvictConnections();
+            }
             return reportFailure(e);
         }
     }

@@ -2,11 +2,15 @@ package io.tailrace.executor.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.schedule.SchedulePlan;
 import io.tailrace.executor.claim.ScheduleTable;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import java.sql.Connection;
 import java.time.Instant;
@@ -132,6 +136,24 @@ class ScheduleKeeperTest extends KeeperFixture {
         assertThat(select(limit)).isEqualTo("10s");
         connection.commit();
         assertThat(select(limit)).isEqualTo("0");
+    }
+
+    @Test
+    void replacesAReadOnlySession() throws Exception {
+        CLIENT.declare(connection, REPORT);
+        makeDue();
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setDataSource(Sessions.of(source, SessionPurpose.WORKER).dataSource());
+            pool.setMaximumPoolSize(1);
+            try (Connection session = pool.getConnection()) {
+                Sql.run(session, "SET default_transaction_read_only = on");
+            }
+            ScheduleKeeper keeper = new ScheduleKeeper(source, List.of(), pool, registry, () -> 0);
+            keeper.poll();
+            assertThat(years()).isEmpty();
+            keeper.poll();
+        }
+        assertThat(years()).containsExactly(2003);
     }
 
     @Test
