@@ -62,6 +62,7 @@ public final class ScheduleKeeper implements AutoCloseable {
     private static final int BATCH_SIZE = 100;
 
     private static final String READ_ONLY = "25006";
+    private static final String LOCKED = "55P03";
 
     private final SourceConfig source;
     private final List<Schedule> declared;
@@ -180,7 +181,10 @@ public final class ScheduleKeeper implements AutoCloseable {
         try {
             adoption = table.adopt(schedule, standing(schedule));
         } catch (SQLException e) {
-            reportOrThrow(table, schedule.name(), e);
+            // Another keeper's slow commit can outlast the short wait for the lock. The next review confirms again.
+            if (!LOCKED.equals(e.getSQLState()) || !adoptions.containsKey(schedule.name())) {
+                reportOrThrow(table, schedule.name(), e);
+            }
             return;
         }
         Adoption before = adoptions.put(schedule.name(), adoption);
