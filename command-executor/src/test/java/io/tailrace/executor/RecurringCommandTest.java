@@ -56,7 +56,8 @@ class RecurringCommandTest {
             assertThat(seen)
                     .containsExactly(
                             new Occurrence("tick", first, false), new Occurrence("tick", first.plusSeconds(1), false));
-            assertThat(shop.count("SELECT count(*) FROM tailrace.recurring_command")).isOne();
+            assertThat(shop.count("SELECT count(*) FROM tailrace.recurring_command"))
+                    .isOne();
         }
     }
 

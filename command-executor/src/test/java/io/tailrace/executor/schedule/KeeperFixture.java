@@ -71,7 +71,9 @@ abstract class KeeperFixture {
     }
 
     void makeDue() throws SQLException {
-        Sql.run(connection, "UPDATE tailrace.recurring_command SET counted_from = '2000-06-01Z', next_at = '2001-01-01Z'");
+        Sql.run(
+                connection,
+                "UPDATE tailrace.recurring_command SET counted_from = '2000-06-01Z', next_at = '2001-01-01Z'");
     }
 
     void setStatus(String from, String to) throws SQLException {

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class ScheduleDeclarationsTest extends KeeperFixture {
 
-    private static final String EXPIRE = "UPDATE tailrace.recurring_command SET confirmed_at = now() - interval '91 seconds'";
+    private static final String EXPIRE =
+            "UPDATE tailrace.recurring_command SET confirmed_at = now() - interval '91 seconds'";
 
     @Test
     void newerDefinitionStaysUntilItsExecutorsAreGone() throws Exception {

@@ -189,7 +189,8 @@ class ScheduleKeeperTest extends KeeperFixture {
     @Test
     void recoversFromAClockThatWasFarAhead() throws Exception {
         ScheduleKeeper keeper = keeper(REPORT);
-        select("tailrace.advance_schedule(name, revision, ARRAY[next_at], 'infinity', false) FROM tailrace.recurring_command");
+        select(
+                "tailrace.advance_schedule(name, revision, ARRAY[next_at], 'infinity', false) FROM tailrace.recurring_command");
 
         pollAfter(10, keeper);
         keeper.poll();
