@@ -1,5 +1,6 @@
 package io.tailrace.cli.demo;
 
+import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.cli.demo.DemoSummary.ObservedResults;
 import io.tailrace.cli.demo.DemoTopicObserver.ObservedRecord;
 import io.tailrace.cli.demo.ShopDatabase.Effect;
@@ -102,7 +103,8 @@ final class Demo {
             }
         }
         database.setSwitch(DemoScenario.CARRIER, true);
-        try (RunningConsole console = RunningConsole.startForDevelopment(stack.repairedConfig());
+        new ScheduleAdmin(stack.config().source()).resume(DemoSchedule.NAME);
+try (RunningConsole console = RunningConsole.startForDevelopment(stack.repairedConfig());
                 Connection connection = database.connect()) {
             progress.accept(
                     "%nThe shop stays open until Ctrl-C. A carrier outage has left %d dead letters for you to replay."
@@ -123,6 +125,7 @@ final class Demo {
             reportProgress("the shop opens: %d orders of %d customers", DemoScenario.ORDERS, DemoScenario.CUSTOMERS);
             DemoShop.TransactionCounts transactions = new DemoShop(database).writeOrders();
             reportProgress("%d orders committed, %d rolled back", transactions.committed(), transactions.rolledBack());
+awaitReports(stack, database);
 
             await("all rows except the two poison rows to arrive", stack, () -> {
                 DeliverySnapshot snapshot = snapshot(database, observer);
@@ -163,7 +166,14 @@ final class Demo {
         }
     }
 
-    private static long replay(DeadLetterAdmin deadLetters) {
+    /** Pauses the schedule after its first runs, because rows can be counted only when no more are added. */
+private void awaitReports(DemoStack stack, ShopDatabase database) throws SQLException, InterruptedException, DemoAbortedException {
+await("the schedule to run", stack, () -> DemoSchedule.count(database.effects()).total() >= DemoSchedule.MIN_RUNS);
+new ScheduleAdmin(stack.config().source()).pause(DemoSchedule.NAME, "demo", "counting");
+reportProgress("the schedule %s has run every %d s; pausing it for the count", DemoSchedule.NAME, DemoSchedule.INTERVAL_SECONDS);
+}
+
+private static long replay(DeadLetterAdmin deadLetters) {
         Replay.OperatorRequest order = new Replay.OperatorRequest("demo", "demo", false);
         return deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, order).count(Outcome.REPLAYED)
                 + deadLetters
@@ -209,7 +219,8 @@ final class Demo {
                         effects.stream()
                                 .map(effect -> effect.commandId().toString())
                                 .toList()),
-                outOfOrder,
+                DemoSchedule.count(effects),
+outOfOrder,
                 countDistinctIds(retriesAndDeadLetters, Demo::isRetry),
                 countDistinctIds(
                         retriesAndDeadLetters, record -> record.topic().endsWith(".dlq") && !record.tombstone()),

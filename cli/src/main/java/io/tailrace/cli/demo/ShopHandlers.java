@@ -23,10 +23,10 @@ final class ShopHandlers {
     record OrderPayload(int n, int failures) {}
 
     static Handlers all() {
-        return Handlers.of(new ChargeCard(), new SendReminder(), new BookCarrier());
+        return Handlers.of(new ChargeCard(), new SendReminder(), new BookCarrier(), new DemoSchedule());
     }
 
-    private static void insertEffect(CommandContext command, OrderPayload order) throws SQLException {
+    static void insertEffect(CommandContext command, OrderPayload order) throws SQLException {
         Sql.run(
                 command.connection(),
                 "INSERT INTO shop.effects (command_id, name, customer, n) VALUES (?, ?, ?, ?)",

@@ -135,7 +135,7 @@ public final class Testbed implements AutoCloseable {
                 .toList();
     }
 
-    /** Counts the pending commands, except those scheduled far ahead. */
+    /** Counts the pending commands, except those scheduled far ahead and those of schedules. */
     public long pendingCommands() throws SQLException {
         return sql.number("SELECT count(*) FROM " + RowInserter.PENDING_COMMANDS);
     }

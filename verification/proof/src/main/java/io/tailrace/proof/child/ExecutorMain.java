@@ -23,7 +23,7 @@ public final class ExecutorMain {
                 settings.config(),
                 Handlers.of(
                         new ScriptedHandler(settings, parent, clock, false),
-                        new ScriptedHandler(settings, parent, clock, true)),
+                        new ScriptedHandler(settings, parent, clock, true), new OccurrenceHandler(clock)),
                 new SimpleMeterRegistry(),
                 clock);
         executor.start();

@@ -99,6 +99,7 @@ public final class CommandsProof {
             requireNoFailure();
         });
         AtomicLong rolledBack = CommandsWorkload.start(writers);
+SchedulesWorkload schedules = SchedulesWorkload.start(testbed);
         for (int i = 1; i <= settings.kills(); i++) {
             ExecutorFaults.Point point = faults.injectNext();
             kills.add(point);
@@ -120,6 +121,7 @@ public final class CommandsProof {
         }
         writers.finish();
         testbed.log("Kills finished; waiting for pending commands");
+schedules.finish(this::supervise);
         awaitDone();
         awaitDeadLetters();
         testbed.sql.execute(ScriptedHandler.REPAIR_SQL);
@@ -142,6 +144,7 @@ public final class CommandsProof {
                 new CommandsChecker.Coverage(
                         rolledBack.get(), waitedForBroker, waitedForDatabase, splits, replays.unfinished()));
         addSharedCoverage(verdict, faults);
+schedules.addChecks(verdict);
         verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());
         if (!longOutage.isZero()) {
             outage.addCoverage(verdict);

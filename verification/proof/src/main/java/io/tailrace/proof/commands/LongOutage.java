@@ -1,5 +1,6 @@
 package io.tailrace.proof.commands;
 
+import io.tailrace.proof.child.OccurrenceHandler;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
@@ -105,7 +106,7 @@ final class LongOutage {
     }
 
     private long count(String condition) throws SQLException {
-        return testbed.sql.number("SELECT count(*) FROM tailrace.internal_command WHERE " + condition);
+        return testbed.sql.number("SELECT count(*) FROM tailrace.internal_command WHERE " + condition + " AND " + OccurrenceHandler.OTHER_COMMANDS);
     }
 
     void addCoverage(ProofResult verdict) {

@@ -1,5 +1,6 @@
 package io.tailrace.proof.load;
 
+import io.tailrace.proof.child.OccurrenceHandler;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.child.ScriptedHandler;
@@ -18,9 +19,9 @@ public final class RowInserter {
     /** The delay of commands that never become due during a proof. */
     public static final long FAR_AHEAD_MS = TimeUnit.DAYS.toMillis(7);
 
-    /** The FROM clause of all other commands that are still pending. */
+    /** The FROM clause of all other commands that are still pending, except those of schedules. */
     public static final String PENDING_COMMANDS =
-            "tailrace.internal_command WHERE status = 'PENDING' AND run_at < now() + interval '1 hour'";
+            "tailrace.internal_command WHERE status = 'PENDING' AND run_at < now() + interval '1 hour' AND " + OccurrenceHandler.OTHER_COMMANDS;
 
     private static final String LARGE_PADDING = "x".repeat(3_000);
 
