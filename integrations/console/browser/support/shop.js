@@ -20,7 +20,7 @@ const DEAD = [
   ['crm.merge', 2, 'both contacts are deleted'],
 ];
 
-export const COMMANDS = [...DEAD.map(([name]) => name), 'billing.charge', 'ledger.post', 'mail.remind', 'report.build', 'sales.confirm'];
+export const COMMANDS = [...DEAD.map(([name]) => name), 'billing.charge', 'ledger.post', 'mail.remind', 'report.build', 'report.yearly', 'sales.confirm'];
 
 export async function sql(text, ...values) {
   const client = new pg.Client({host: '127.0.0.1', port: process.env.SHOP_PORT, database: 'shop', user: 'postgres', ssl: false});
@@ -52,6 +52,9 @@ export const schedule = (name, rows, dueIn = '0') =>
      SELECT $1::text, $1::text || '-' || n, '{}', now() + $3::interval FROM generate_series(1, $2::int) n RETURNING id`,
     name, rows, dueIn);
 
+export const declare = (name, cron) =>
+  sql("SELECT tailrace.declare_schedule($1, 'report.yearly', cron => $2, zone => 'Europe/Berlin')", name, cron);
+
 export async function fill() {
   await sql('CREATE TABLE fault (name text PRIMARY KEY, error text); CREATE TABLE effect (id uuid, name text)');
   for (const [name, rows, error] of DEAD) {
@@ -69,6 +72,8 @@ export async function fill() {
     ODD_NAME, ODD_KEY, ODD_PAYLOAD, 'sales.order-placed', 'order-1');
   await schedule('mail.remind', 4, '1 day');
   await schedule('print.label', 2);
+  await declare('year-end', '0 0 2 1 1 ? 2190-2199');
+  await declare('leap-day', '0 0 30 2 *');
   const dead = DEAD.reduce((sum, [, rows]) => sum + rows, 2);
   await expect.poll(() => count("tailrace.internal_command WHERE status = 'DEAD'"), {timeout: 90_000, intervals: [200]}).toBe(dead);
 

@@ -1,5 +1,5 @@
 import {button, expect, fact, link, menu, notice, open, photograph, rows, test} from '../support/fixtures.js';
-import {MARKUP, commands, effects, schedule, sql} from '../support/shop.js';
+import {MARKUP, commands, declare, effects, schedule, sql} from '../support/shop.js';
 
 test('run now, reschedule and cancel, and the log of who did it', async ({page}) => {
   const name = 'mail.remind';
@@ -49,6 +49,32 @@ test('pause and resume a name', async ({page}) => {
   await button(rows(page, name), 'Resume').click();
   await expect(notice(page)).toContainText(`${name} is resumed`);
   await expect.poll(() => effects(name), {intervals: [250]}).toBe(3);
+});
+
+test('pause, run, resume and remove a schedule', async ({page}) => {
+  const name = 'stocktaking';
+  await declare(name, '0 0 6 2 1 ? 2199');
+  await open(page, '');
+  await menu(page, 'Schedules');
+  await link(page, name).click();
+
+  await page.getByLabel('Why').fill(MARKUP);
+  await button(page, 'Pause').click();
+  await expect(fact(page, 'Paused by')).toHaveText('night-shift');
+  await expect(fact(page, 'Paused because')).toHaveText(MARKUP);
+
+  await button(page, 'Run now').click();
+  await expect(rows(page, 'operator')).toContainText('completed');
+  expect(await effects('report.yearly')).toBe(1);
+  await photograph(page, 'schedule-paused');
+
+  await button(page, 'Resume').click();
+  await expect(notice(page)).toContainText(`${name} is resumed`);
+  await link(page, 'Remove…').click();
+  await button(page, 'Remove schedule').click();
+  await expect(notice(page)).toContainText(`${name} is removed`);
+  await expect(rows(page, 'year-end')).toBeVisible();
+  await expect(rows(page, name)).toHaveCount(0);
 });
 
 test('find and discard a group by keyboard only', async ({page}) => {

@@ -17,6 +17,9 @@ async function everyPage() {
     ['commands', 'commands', 'mail.remind'],
     ['commands-of-name', 'commands?name=ledger.post', 'account-7'],
     ['command', `command?id=${await idOf('print.label', 'PENDING')}`, 'Cancel command'],
+    ['schedules', 'schedules', 'never matches'],
+    ['schedule', 'schedule?name=year-end', '2190-01-01 02:00:00 +01:00'],
+    ['schedule-removal', 'schedule-removal?name=year-end', 'Remove the schedule year-end'],
     ['names', 'names', 'print.label'],
     ['replays', 'replays', 'Oldest data read'],
     ['log', 'log', 'Oldest data read'],
@@ -107,6 +110,9 @@ test('by default the console is read-only and hides payloads', async ({browse}) 
   await menu(page, 'Dead letters');
   await link(rows(page, 'crm.sync'), 'Preview replay').click();
   await expect(page.getByRole('main')).toContainText('This console is read-only');
+  await expect(page.locator('form[method=post]')).toHaveCount(0);
+  await open(page, 'schedule?name=year-end');
+  await expect(fact(page, 'Command')).toHaveText('report.yearly');
   await expect(page.locator('form[method=post]')).toHaveCount(0);
   await menu(page, 'Names');
   await expect(rows(page, 'print.label')).toBeVisible();

@@ -20,6 +20,7 @@ import io.tailrace.cli.verbs.ProveVerbs;
 import io.tailrace.cli.verbs.ReconcileVerb;
 import io.tailrace.cli.verbs.RoutesVerbs;
 import io.tailrace.cli.verbs.RunVerb;
+import io.tailrace.cli.verbs.SchedulesVerbs;
 import io.tailrace.cli.verbs.StatusVerb;
 import io.tailrace.cli.verbs.SubscriptionsVerbs;
 import io.tailrace.cli.verbs.TraceVerb;
@@ -80,6 +81,7 @@ final class Tailrace extends Verb {
             RoutesVerbs.class,
             DlqVerbs.class,
             CommandsVerbs.class,
+SchedulesVerbs.class,
             SubscriptionsVerbs.class,
             StatusVerb.class,
             VerifyVerb.class,

@@ -10,6 +10,7 @@ import io.tailrace.console.pages.LogPage;
 import io.tailrace.console.pages.NamesPage;
 import io.tailrace.console.pages.ReplayPages;
 import io.tailrace.console.pages.RowPages;
+import io.tailrace.console.pages.SchedulePages;
 import io.tailrace.console.web.Layout;
 import io.tailrace.console.web.Page;
 import io.tailrace.console.web.Request;
@@ -77,7 +78,8 @@ public final class Console implements AutoCloseable {
 
     private void register(Routes routes) {
         new CommandPages(backend).register(routes);
-        new NamesPage(backend).register(routes);
+        new SchedulePages(backend).register(routes);
+new NamesPage(backend).register(routes);
         ReplayPages.register(routes, backend, options.readOnly());
         LogPage.register(routes, backend);
         RowPages rows = RowPages.register(routes, backend);

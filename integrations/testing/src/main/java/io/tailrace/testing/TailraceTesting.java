@@ -1,5 +1,8 @@
 package io.tailrace.testing;
 
+import io.tailrace.contract.schedule.Occurrence;
+import io.tailrace.contract.schedule.Schedule;
+import java.util.stream.Stream;
 import io.tailrace.client.Command;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
@@ -44,6 +47,7 @@ public final class TailraceTesting {
     private final TableNames tables;
     private final Rows queries;
     private final TestCommandRunner runner;
+private final TestSchedules schedules;
     private final @Nullable OrmSession session;
     private final TestClock clock = new TestClock();
 
@@ -55,6 +59,7 @@ public final class TailraceTesting {
         this.tables = builder.tables;
         this.queries = new Rows(builder.tables);
         this.runner = new TestCommandRunner(connection, queries, handlers, builder.tables, builder.executor, clock);
+this.schedules = new TestSchedules(connection, tables, Stream.concat(builder.handlers.schedules().stream(), builder.schedules.stream()).toList());
     }
 
     /** Creates an instance with the default table names and no handlers, for inspecting events and commands. */
@@ -110,6 +115,7 @@ public final class TailraceTesting {
      *
      * <p>Commands run in order of due time, by the test clock. A command that waits for a retry blocks later commands
      * of its key. Commands that are paused or have no handler stay pending, so that the test can inspect them.
+     * After {@link #startSchedules}, it also inserts the commands of schedules that are due.
      *
      * @return the runs, in order
      * @throws IllegalStateException if the connection is in autocommit mode, or commands are still due after 1,000
@@ -121,8 +127,11 @@ public final class TailraceTesting {
         List<Run> all = new ArrayList<>();
         try (HandlerWatchdog guard = new HandlerWatchdog()) {
             int previousCount = -1;
-            for (int rounds = 0; all.size() > previousCount; rounds++) {
-                if (rounds == MAX_ROUNDS) {
+Instant now = now();
+int rounds = 0;
+            while (all.size() > previousCount) {
+// A schedule's backlog can take more rounds, but it ends.
+if (!schedules.insertDue(now) && rounds++ == MAX_ROUNDS) {
                     throw new IllegalStateException(
                             ("commands are still due after %d rounds; check for a handler that keeps scheduling commands without a "
                                             + "delay. Last run: %s")
@@ -176,6 +185,31 @@ public final class TailraceTesting {
         }
     }
 
+    /**
+     * Runs a schedule's command once, as a manual occurrence that is due at the clock's time.
+     *
+     * @throws IllegalStateException if no schedule has this name; see also {@link #run(UUID)}
+     */
+    public Run runSchedule(String name) throws SQLException {
+        requireTransaction();
+        return run(schedules.insert(new Occurrence(name, now(), true)));
+    }
+
+    /**
+     * Starts all schedules at the clock's time, so that {@link #drain} runs them at their later times. If the clock
+     * passes several of them between two drains, the schedule's rule for missed runs applies.
+     *
+     * @throws IllegalStateException if no schedule is declared
+     */
+    public void startSchedules() throws SQLException {
+        schedules.start(now());
+    }
+
+    private Instant now() throws SQLException {
+        Instant fixedTime = clock.fixedTime();
+        return fixedTime == null ? queries.now(connection) : fixedTime;
+    }
+
     private Optional<Run> runInSession(Rows.Due row, HandlerWatchdog guard) throws SQLException {
         if (session == null) {
             return runner.run(row, guard);
@@ -190,10 +224,14 @@ public final class TailraceTesting {
         }
     }
 
-    /** Prepares this instance for another test, after the rollback. The clock follows the system clock again. */
+    /**
+     * Prepares this instance for another test, after the rollback. The clock follows the system clock again, and
+     * schedules stop.
+     */
     public void reset() {
         clock.set(null);
         runner.reset();
+schedules.reset();
     }
 
     /** Returns the clock to pass to the code under test. It follows the system clock until it is set. */
@@ -215,8 +253,7 @@ public final class TailraceTesting {
 
     /** Advances and freezes the clock. A clock that was never set starts from the database's current time. */
     public void advance(Duration time) throws SQLException {
-        Instant fixedTime = clock.fixedTime();
-        setClock((fixedTime == null ? queries.now(connection) : fixedTime).plus(time));
+        setClock(now().plus(time));
     }
 
     /**
@@ -258,6 +295,7 @@ public final class TailraceTesting {
         private TableNames tables = TableNames.DEFAULT;
         private @Nullable OrmSession session;
         private Handlers handlers = Handlers.none();
+private List<Schedule> schedules = List.of();
         private OriginProvider origin = () -> Origin.NONE;
         private ExecutorConfig executor = new ExecutorConfig(
                 1,
@@ -283,7 +321,13 @@ public final class TailraceTesting {
             return this;
         }
 
-        /** Sets the origin of commands that {@link TailraceTesting#run(Command)} schedules. */
+        /** Sets the schedules that exist beside those of the handlers, such as those of a configuration file. */
+public Builder schedules(List<Schedule> declared) {
+this.schedules = List.copyOf(declared);
+return this;
+}
+
+/** Sets the origin of commands that {@link TailraceTesting#run(Command)} schedules. */
         public Builder origin(OriginProvider provider) {
             this.origin = provider;
             return this;

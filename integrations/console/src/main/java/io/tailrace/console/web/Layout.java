@@ -44,7 +44,8 @@ public record Layout(String namespace) {
             Map.entry("replays", "Replays"),
             Map.entry("keys", "Keys"),
             Map.entry("commands", "Commands"),
-            Map.entry("names", "Names"),
+            Map.entry("schedules", "Schedules"),
+Map.entry("names", "Names"),
             Map.entry("log", "Log"));
 
     /** The menu entry of each page that has none of its own. */
@@ -53,7 +54,9 @@ public record Layout(String namespace) {
             "skip", "dead-letters",
             "discard", "dead-letters",
             "replay", "dead-letters",
-            "command", "commands");
+            "command", "commands",
+            "schedule", "schedules",
+            "schedule-removal", "schedules");
 
     /** @param notice the result of the user's last action */
     public String render(Visit visit, Page page, Optional<Routes.ActionResult> notice) {

@@ -1,5 +1,6 @@
 package io.tailrace.spring;
 
+import io.tailrace.contract.schedule.Schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.client.Command;
@@ -50,7 +51,7 @@ class TestSliceTest {
         database = JpaTransactionsTest.dataSource(stack);
         var framework = new TestContextManager(Cases.class);
         try {
-            for (String name : List.of("followsTheClock", "undoesFailedRuns", "followsTheClock")) {
+            for (String name : List.of("followsTheClock", "undoesFailedRuns", "runsSchedules", "followsTheClock")) {
                 var cases = new Cases();
                 var method = Cases.class.getDeclaredMethod(name);
                 framework.prepareTestInstance(cases);
@@ -104,7 +105,14 @@ class TestSliceTest {
             assertThat(saved()).containsExactly(1, 2);
         }
 
-        private List<Integer> saved() {
+        void runsSchedules() throws SQLException {
+testing.startSchedules();
+testing.advance(Duration.ofDays(1));
+assertThat(testing.drain()).hasSize(2);
+assertThat(saved()).containsExactly(7, 8);
+}
+
+private List<Integer> saved() {
             return entities.createQuery("SELECT id FROM effect ORDER BY id", Integer.class)
                     .getResultList();
         }
@@ -116,6 +124,11 @@ class TestSliceTest {
         @Configuration(proxyBeanMethods = false)
         static class Application {
             @Bean
+Schedule daily() {
+return Schedule.cron("from-bean", "save", "@daily").json("8");
+}
+
+@Bean
             DataSource dataSource() {
                 return Objects.requireNonNull(database);
             }

@@ -1,5 +1,6 @@
 package io.tailrace.spring.test;
 
+import java.util.LinkedHashMap;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
@@ -44,7 +45,7 @@ class TailraceTestAutoConfiguration {
                 .handlers(handlers)
                 .origin(origin);
         config.ifAvailable(
-                given -> builder.tables(given.sources().get(0).tables()).executor(given.executor()));
+                given -> builder.tables(given.sources().get(0).tables()).executor(given.executor()).schedules(given.schedules()));
         return builder.build();
     }
 
@@ -89,7 +90,23 @@ class TailraceTestAutoConfiguration {
                 root.put("source", source);
                 root.put("kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
                 root.remove("outbox");
+if (root.get("schedules") instanceof Map<?, ?> schedules) {
+root.put("schedules", withoutSources(schedules));
+}
             };
         }
+
+/** The test's database replaces the sources that schedules name. */
+private static Map<Object, Object> withoutSources(Map<?, ?> schedules) {
+Map<Object, Object> all = new LinkedHashMap<>(schedules);
+schedules.forEach((name, schedule) -> {
+if (schedule instanceof Map<?, ?> keys) {
+Map<Object, Object> kept = new LinkedHashMap<>(keys);
+kept.remove("source");
+all.put(name, kept);
+}
+});
+return all;
+}
     }
 }

@@ -1,0 +1,89 @@
+package io.tailrace.cli.verbs;
+
+import java.time.temporal.ChronoUnit;
+import java.time.Clock;
+import java.util.Comparator;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import io.tailrace.operations.schedule.OccurrenceInfo;
+import java.util.Optional;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.cli.output.ProgramName;
+import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.operations.schedule.ScheduleInfo;
+import io.tailrace.operations.schedule.ScheduleText;
+/** Prints schedules and their occurrences. A field such as {@code lastSuccess} is headed "last success" outside JSON. */
+record SchedulePrinter(ResultPrinter output) {
+
+    void printList(List<ScheduleInfo> schedules) {
+        output.printList(schedules, schedule -> output.isJson() ? details(schedule) : withPlainHeadings(summary(schedule)),
+                "there are no schedules; those of a configuration file appear when an executor starts with it");
+    }
+
+    void printDetails(ScheduleInfo schedule, Optional<String> payload, List<OccurrenceInfo> history) {
+        OutputRow row = details(schedule).with("payload", payload);
+        List<OutputRow> occurrences = history.stream().map(SchedulePrinter::occurrence).toList();
+        if (output.isJson()) {
+            output.printRow(row.with("occurrences", occurrences));
+            return;
+        }
+        row.values().removeIf(value -> value == null || value.equals("") || value.equals(0L));
+        output.printRow(withPlainHeadings(row));
+        output.out().println();
+        output.printList(occurrences, SchedulePrinter::withPlainHeadings, "it has no occurrences yet");
+        if (schedule.state() == ScheduleInfo.State.WAITING) {
+            history.stream().filter(each -> each.status() == OccurrenceInfo.Status.PENDING)
+                    .min(Comparator.comparing(OccurrenceInfo::dueAt))
+                    .ifPresent(oldest -> output.out().printf(
+                            "%nTo see why it is pending:  %1$s trace %2$s%nTo give it up:             %1$s commands cancel %2$s%n", ProgramName.get(), oldest.command()));
+        }
+    }
+
+    private static OutputRow summary(ScheduleInfo schedule) {
+        return new OutputRow()
+                .with("name", schedule.name())
+                .with("command", schedule.command())
+                .with("when", schedule.timingText())
+                .with("state", ScheduleText.word(schedule.state()))
+                .with("next", ScheduleText.next(schedule).map(SchedulePrinter::time))
+                .with("lastRun", schedule.last().map(last -> ScheduleText.word(last.status())))
+                .with("lastSuccess", schedule.lastSuccessAt().map(SchedulePrinter::time));
+    }
+
+    private static OutputRow details(ScheduleInfo schedule) {
+        Optional<Schedule> definition = schedule.definition();
+        return summary(schedule)
+                .with("overdueSeconds", schedule.overdue().toSeconds())
+                .with("skips", schedule.skips())
+                .with("missed", definition.map(Schedule::missed).map(ScheduleText::word))
+                .with("overlap", definition.map(Schedule::overlap).map(ScheduleText::word))
+                .with("key", definition.flatMap(Schedule::key))
+                .with("tenant", definition.flatMap(Schedule::tenantId))
+                .with("declaredBy", schedule.declaredBy())
+                .with("pausedSince", schedule.pause().map(pause -> time(pause.since())))
+                .with("pausedBy", schedule.pause().map(ScheduleInfo.Pause::by))
+                .with("pausedBecause", schedule.pause().map(ScheduleInfo.Pause::note))
+                .with("advice", ScheduleText.advice(schedule, Clock.systemUTC().instant()));
+    }
+
+    private static OutputRow occurrence(OccurrenceInfo occurrence) {
+        return new OutputRow()
+                .with("due", time(occurrence.dueAt()))
+                .with("startedBy", occurrence.manual() ? "operator" : "schedule")
+                .with("status", ScheduleText.word(occurrence.status()))
+                .with("finished", occurrence.finishedAt().map(SchedulePrinter::time))
+                .with("id", occurrence.command().toString());
+    }
+
+    private static OutputRow withPlainHeadings(OutputRow row) {
+        OutputRow plain = new OutputRow();
+        row.forEach((field, value) -> plain.put(field.replaceAll("[A-Z]", " $0").toLowerCase(Locale.ROOT), value));
+        return plain;
+    }
+
+    private static String time(Instant instant) {
+        return instant.truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+}
