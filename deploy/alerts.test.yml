@@ -741,6 +741,38 @@ tests:
               runbook: runbooks/TailraceDependencyUnavailable.md
       - {alertname: TailraceDependencyUnavailable, eval_time: 11m}
 
+  - name: two executors report one overdue schedule
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_schedule_overdue_seconds{source="shop",schedule="report",instance="a"}', values: 3300+60x10 0x5}
+      - {series: 'tailrace_schedule_overdue_seconds{source="shop",schedule="report",instance="b"}', values: 3300+60x10 0x5}
+      - {series: 'tailrace_schedule_overdue_seconds{source="shop",schedule="digest",instance="a"}', values: 30x16}
+    alert_rule_test:
+      - {alertname: TailraceScheduleNotSucceeding, eval_time: 6m}
+      - alertname: TailraceScheduleNotSucceeding
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: warning, source: shop, schedule: report}
+            exp_annotations:
+              summary: The schedule report is invalid, or has been due for an hour without a success.
+              runbook: runbooks/TailraceScheduleNotSucceeding.md
+      - {alertname: TailraceScheduleNotSucceeding, eval_time: 12m}
+
+  - name: a schedule is invalid until it is corrected
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_schedule_invalid{source="shop",schedule="report",instance="a"}', values: 0x5 1x4 0x5}
+    alert_rule_test:
+      - {alertname: TailraceScheduleNotSucceeding, eval_time: 6m}
+      - alertname: TailraceScheduleNotSucceeding
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: warning, source: shop, schedule: report}
+            exp_annotations:
+              summary: The schedule report is invalid, or has been due for an hour without a success.
+              runbook: runbooks/TailraceScheduleNotSucceeding.md
+      - {alertname: TailraceScheduleNotSucceeding, eval_time: 12m}
+
   - name: scrubbing falls behind
     interval: 1m
     input_series:

@@ -290,6 +290,15 @@ groups:
         annotations:
           summary: A row of {{ $labels.name }} has waited four hours for a dependency.
           runbook: runbooks/TailraceDependencyUnavailable.md
+      - alert: TailraceScheduleNotSucceeding
+        expr: |
+          max by (namespace, source, schedule) (tailrace_schedule_overdue_seconds) > 3600
+          or max by (namespace, source, schedule) (tailrace_schedule_invalid) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The schedule {{ $labels.schedule }} is invalid, or has been due for an hour without a success.
+          runbook: runbooks/TailraceScheduleNotSucceeding.md
       - alert: TailraceScrubLag
         expr: max by (namespace, source) (tailrace_executor_scrub_lag_seconds) > 300
         for: 5m

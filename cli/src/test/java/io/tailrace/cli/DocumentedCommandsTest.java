@@ -57,6 +57,7 @@ class DocumentedCommandsTest {
             "ID", "0190b7a0-0000-7000-8000-000000000001",
             "NAME", "billing.charge-card",
             "KEY", "order-4711",
+            "SCHEDULE", "report",
             "CHANNEL", "commands",
             "REASON", "rejected");
 
@@ -103,7 +104,8 @@ class DocumentedCommandsTest {
                 INSERT INTO tailrace.internal_command (id, command_name, run_at)
                 VALUES ('0190b7a0-0000-7000-8000-000000000001', 'send-reminder', '2999-01-01');
                 INSERT INTO tailrace.outbox (id, event_name) VALUES ('0190b7a0-0000-7000-8000-000000000002', 'invalid');
-                INSERT INTO tailrace.outbox (event_name) VALUES ('sales.order-placed')
+                INSERT INTO tailrace.outbox (event_name) VALUES ('sales.order-placed');
+                SELECT tailrace.declare_schedule('report', 'reports.nightly', cron => '0 2 * * *', overlap => 'allow')
                 """);
         List<String> commands = new ArrayList<>();
         for (Path page : documents()) {

@@ -143,12 +143,12 @@ public final class SchedulesVerbs extends Verb.Group {
             if (output.isJson()) {
                 output.printRow(new OutputRow().with("name", name).with("outcome", action.outcome(result.change())).with("id", result.command().map(UUID::toString)));
             }
-            String sentence = action.describe(name, result.change());
+            String sentence = action.describe(name, result.change()) + result.command().map(id -> " The command is " + id + ".").orElse("");
             if (result.change() != Change.OK && result.change() != Change.UNCHANGED) {
                 throw new VerbFailedException(sentence);
             }
             if (!output.isJson()) {
-                out().println(sentence + result.command().map(id -> " Its command is " + id + ".").orElse(""));
+                out().println(sentence);
             }
             return ExitCodes.OK;
         }

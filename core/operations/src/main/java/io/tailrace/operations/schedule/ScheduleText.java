@@ -36,11 +36,12 @@ public final class ScheduleText {
 
     /** Says why a schedule does not run or succeed, and what to do. Empty if all is well. */
     public static Optional<String> advice(ScheduleInfo schedule, Instant now) {
+Optional<String> correction = schedule.problem().map(problem -> "Correct its declaration: " + problem);
         return switch (schedule.state()) {
             case PAUSED -> Optional.of("It is not due until an operator resumes it.");
-            case INVALID -> Optional.of("Correct its declaration: " + schedule.problem().orElse(""));
+            case INVALID -> correction;
             case UNDECLARED -> Optional.of("No running executor declares it. Start one, or remove the schedule if it is no longer wanted.");
-            case NEW -> Optional.of("No executor has planned it yet. A running one does so within seconds.");
+            case NEW -> correction.or(() -> Optional.of("No executor has planned it yet. A running one does so within seconds."));
             case ENDED -> Optional.of("Its last time has passed.");
             case WAITING -> Optional.of("It is due, but waits until its pending command finishes or is cancelled.");
             case ACTIVE -> schedule.nextAt().filter(next -> next.plus(MAX_DELAY).isBefore(now))

@@ -69,7 +69,7 @@ class TestSliceTest {
 
     @TailraceTest
     @DirtiesContext
-    @TestPropertySource(properties = {"tailrace.config=classpath:offline.yml", "spring.main.banner-mode=off"})
+    @TestPropertySource(properties = {"tailrace.config=classpath:test-slice.yml", "spring.main.banner-mode=off"})
     static class Cases {
         @Autowired
         TailraceTesting testing;

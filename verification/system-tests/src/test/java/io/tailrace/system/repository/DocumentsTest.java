@@ -45,7 +45,7 @@ class DocumentsTest {
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
     private static final Pattern METRIC = Pattern.compile(
-            "\\b(tailrace_(?:engine|router|executor|upkeep|dead|pending|oldest)_\\w+?)(?:_bucket|_count|_sum)?\\b");
+            "\\b(tailrace_(?:engine|router|executor|upkeep|schedule|dead|pending|oldest)_\\w+?)(?:_bucket|_count|_sum)?\\b");
 
     private static final Pattern OLDER_VERSION = Pattern.compile("(?<![\\d.])0\\.[12]\\.0(?!\\d)");
 
