@@ -23,6 +23,8 @@ import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.HandlerMetrics;
+import io.tailrace.executor.schedule.DeclaredSchedules;
+import io.tailrace.executor.schedule.ScheduleKeeper;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
@@ -154,6 +156,7 @@ public final class CommandExecutor implements Part {
         KafkaPropertiesValidator.requireValid(config.kafka());
         handlers = WebhookHandler.addTo(handlers, config.executor().webhooks(), clock);
         ExecutorChecks.requireConfigured(config, handlers);
+        DeclaredSchedules.requireStorable(config, handlers);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);
         workers.open(admin -> refreshCommands(admin, peers), handlers, peers, clock);
         config.subscriptions().forEach(this::openSubscription);
@@ -226,6 +229,8 @@ public final class CommandExecutor implements Part {
             workers.closeOnStop(new SecretScrubber(config, workers.pool(), workers.metrics, clock))
                     .start();
         }
+        workers.closeOnStop(new ScheduleKeeper(config, handlers, workers.pool(), registry))
+                .start();
         workers.closeOnStop(new CheckpointWriter(config));
         workers.consume(consumerSpec);
         workers.closeOnStop(peers.start());
