@@ -81,7 +81,7 @@ final class Tailrace extends Verb {
             RoutesVerbs.class,
             DlqVerbs.class,
             CommandsVerbs.class,
-SchedulesVerbs.class,
+            SchedulesVerbs.class,
             SubscriptionsVerbs.class,
             StatusVerb.class,
             VerifyVerb.class,

@@ -1,6 +1,5 @@
 package io.tailrace.cli.demo;
 
-import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.cli.demo.DemoSummary.ObservedResults;
 import io.tailrace.cli.demo.DemoTopicObserver.ObservedRecord;
 import io.tailrace.cli.demo.ShopDatabase.Effect;
@@ -14,6 +13,7 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.replay.Replay.Outcome;
+import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.operations.verify.Verifier;
 import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.operations.verify.VerifyRequest;
@@ -104,7 +104,7 @@ final class Demo {
         }
         database.setSwitch(DemoScenario.CARRIER, true);
         new ScheduleAdmin(stack.config().source()).resume(DemoSchedule.NAME);
-try (RunningConsole console = RunningConsole.startForDevelopment(stack.repairedConfig());
+        try (RunningConsole console = RunningConsole.startForDevelopment(stack.repairedConfig());
                 Connection connection = database.connect()) {
             progress.accept(
                     "%nThe shop stays open until Ctrl-C. A carrier outage has left %d dead letters for you to replay."
@@ -125,7 +125,7 @@ try (RunningConsole console = RunningConsole.startForDevelopment(stack.repairedC
             reportProgress("the shop opens: %d orders of %d customers", DemoScenario.ORDERS, DemoScenario.CUSTOMERS);
             DemoShop.TransactionCounts transactions = new DemoShop(database).writeOrders();
             reportProgress("%d orders committed, %d rolled back", transactions.committed(), transactions.rolledBack());
-awaitReports(stack, database);
+            awaitReports(stack, database);
 
             await("all rows except the two poison rows to arrive", stack, () -> {
                 DeliverySnapshot snapshot = snapshot(database, observer);
@@ -167,13 +167,19 @@ awaitReports(stack, database);
     }
 
     /** Pauses the schedule after its first runs, because rows can be counted only when no more are added. */
-private void awaitReports(DemoStack stack, ShopDatabase database) throws SQLException, InterruptedException, DemoAbortedException {
-await("the schedule to run", stack, () -> DemoSchedule.count(database.effects()).total() >= DemoSchedule.MIN_RUNS);
-new ScheduleAdmin(stack.config().source()).pause(DemoSchedule.NAME, "demo", "counting");
-reportProgress("the schedule %s has run every %d s; pausing it for the count", DemoSchedule.NAME, DemoSchedule.INTERVAL_SECONDS);
-}
+    private void awaitReports(DemoStack stack, ShopDatabase database)
+            throws SQLException, InterruptedException, DemoAbortedException {
+        await(
+                "the schedule to run",
+                stack,
+                () -> DemoSchedule.count(database.effects()).total() >= DemoSchedule.MIN_RUNS);
+        new ScheduleAdmin(stack.config().source()).pause(DemoSchedule.NAME, "demo", "counting");
+        reportProgress(
+                "the schedule %s has run every %d s; pausing it for the count",
+                DemoSchedule.NAME, DemoSchedule.INTERVAL_SECONDS);
+    }
 
-private static long replay(DeadLetterAdmin deadLetters) {
+    private static long replay(DeadLetterAdmin deadLetters) {
         Replay.OperatorRequest order = new Replay.OperatorRequest("demo", "demo", false);
         return deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, order).count(Outcome.REPLAYED)
                 + deadLetters
@@ -220,7 +226,7 @@ private static long replay(DeadLetterAdmin deadLetters) {
                                 .map(effect -> effect.commandId().toString())
                                 .toList()),
                 DemoSchedule.count(effects),
-outOfOrder,
+                outOfOrder,
                 countDistinctIds(retriesAndDeadLetters, Demo::isRetry),
                 countDistinctIds(
                         retriesAndDeadLetters, record -> record.topic().endsWith(".dlq") && !record.tombstone()),

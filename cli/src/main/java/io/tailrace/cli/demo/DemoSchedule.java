@@ -1,13 +1,14 @@
 package io.tailrace.cli.demo;
 
+import io.tailrace.cli.demo.ShopDatabase.Effect;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
-import io.tailrace.cli.demo.ShopDatabase.Effect;
-import java.util.List;
 import io.tailrace.executor.handler.Result;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+
 /** The demo's recurring command, a sales report. Its effects are numbered by their due time, so that a gap shows. */
 final class DemoSchedule implements CommandHandler {
 
@@ -27,7 +28,10 @@ final class DemoSchedule implements CommandHandler {
     record Runs(long total, long missing, long duplicated) {}
 
     static Runs count(List<Effect> effects) {
-        List<Integer> numbers = effects.stream().filter(effect -> effect.name().equals(COMMAND)).map(Effect::sequence).toList();
+        List<Integer> numbers = effects.stream()
+                .filter(effect -> effect.name().equals(COMMAND))
+                .map(Effect::sequence)
+                .toList();
         TreeSet<Integer> distinct = new TreeSet<>(numbers);
         int expected = distinct.isEmpty() ? 0 : distinct.last() - distinct.first() + 1;
         return new Runs(numbers.size(), expected - distinct.size(), numbers.size() - distinct.size());

@@ -46,9 +46,9 @@ record DemoSummary(Map<String, Number> counts, List<String> violations) {
         counts.put("commandEffectsDuplicated", results.commands().duplicated().size());
         counts.put("commandEffectsUnexpected", results.commands().unexpected().size());
         counts.put("occurrences", results.occurrences().total());
-counts.put("occurrencesMissing", results.occurrences().missing());
-counts.put("occurrencesDuplicated", results.occurrences().duplicated());
-counts.put("retried", results.retried());
+        counts.put("occurrencesMissing", results.occurrences().missing());
+        counts.put("occurrencesDuplicated", results.occurrences().duplicated());
+        counts.put("retried", results.retried());
         counts.put("deadLettered", results.deadLettered());
         counts.put("replayed", replayed);
         counts.put("verifyDelivered", verified.count(Verdict.DELIVERED));
@@ -71,7 +71,7 @@ counts.put("retried", results.retried());
             long keys,
             DeliveryComparison events,
             DeliveryComparison commands,
-DemoSchedule.Runs occurrences,
+            DemoSchedule.Runs occurrences,
             List<String> outOfOrder,
             long retried,
             long deadLettered,
@@ -90,8 +90,8 @@ DemoSchedule.Runs occurrences,
             expectEmpty(violations, "out of order", outOfOrder);
             expectCount(violations, "orders in the shop's table", transactions.committed(), orders);
             expectCount(violations, "occurrences of the schedule that did not run", 0, occurrences.missing());
-expectCount(violations, "occurrences of the schedule that ran twice", 0, occurrences.duplicated());
-expectCount(violations, "rows dead-lettered", POISON_ROWS, deadLettered);
+            expectCount(violations, "occurrences of the schedule that ran twice", 0, occurrences.duplicated());
+            expectCount(violations, "rows dead-lettered", POISON_ROWS, deadLettered);
             expectCount(violations, "rows replayed", POISON_ROWS, replayed);
             expectCount(violations, "rows still dead", 0, stillDead);
             long failing = (long) DemoScenario.ORDERS / DemoScenario.FAILING_ONE_IN;

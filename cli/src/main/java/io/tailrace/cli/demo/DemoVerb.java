@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
         description = {
             "Run a sample shop end to end on an embedded PostgreSQL and Kafka.",
             "Shows transactions, rollbacks, events, commands, a schedule, retries, two dead letters and their replay.",
-"Then compares committed rows with delivered rows, and verifies them. Exits with 0 only if none is missing,",
-"duplicated or out of order."
+            "Then compares committed rows with delivered rows, and verifies them. Exits with 0 only if none is missing,",
+            "duplicated or out of order."
         },
         footer = {"  tailrace demo --once", "  tailrace demo --once -o json | jq .eventsMissing"})
 public final class DemoVerb extends Verb.WithOutput {

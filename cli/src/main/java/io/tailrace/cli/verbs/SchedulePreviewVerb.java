@@ -1,32 +1,40 @@
 package io.tailrace.cli.verbs;
 
-import java.time.Clock;
-import java.time.DateTimeException;
-import java.time.format.DateTimeFormatter;
-import java.time.Duration;
 import io.tailrace.cli.output.ExitCodes;
-import java.time.Instant;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import picocli.CommandLine.Option;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
-import picocli.CommandLine.Parameters;
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.contract.timing.Timing;
 import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.schedule.ScheduleText;
-import java.util.stream.Stream;
-import io.tailrace.contract.timing.Timing;
-import io.tailrace.cli.output.UsageError;
-import io.tailrace.cli.output.VerbFailedException;
+import java.time.Clock;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** The {@code schedules preview} verb, which prints the next times of a schedule, a cron expression or an interval. */
-@Command(name = "preview", description = {"Print the next times of a schedule, a cron expression or an interval.",
-            "A name is looked up in the configuration file, then in the database. --cron and --every need neither."},
-        footer = {"  tailrace schedules preview report", "  tailrace schedules preview --cron '30 2 * * *' --zone Europe/Berlin --after 2027-03-27", "  tailrace schedules preview --every 6h"})
+@Command(
+        name = "preview",
+        description = {
+            "Print the next times of a schedule, a cron expression or an interval.",
+            "A name is looked up in the configuration file, then in the database. --cron and --every need neither."
+        },
+        footer = {
+            "  tailrace schedules preview report",
+            "  tailrace schedules preview --cron '30 2 * * *' --zone Europe/Berlin --after 2027-03-27",
+            "  tailrace schedules preview --every 6h"
+        })
 final class SchedulePreviewVerb extends Verb.OnOneSource {
 
     private static final int MAX_COUNT = 1_000;
@@ -43,7 +51,10 @@ final class SchedulePreviewVerb extends Verb.OnOneSource {
     @Option(names = "--zone", paramLabel = "<zone>", description = "The time zone of --cron (default: UTC).")
     private @Nullable String zone;
 
-    @Option(names = "--after", paramLabel = "<time>", converter = TimeWindowOptions.TimeConverter.class,
+    @Option(
+            names = "--after",
+            paramLabel = "<time>",
+            converter = TimeWindowOptions.TimeConverter.class,
             description = "Begin after an instant (2030-01-01T09:00:00+01:00) or a date at 00:00 UTC (default: now).")
     private Instant after = Clock.systemUTC().instant();
 
@@ -68,21 +79,28 @@ final class SchedulePreviewVerb extends Verb.OnOneSource {
 
     private OutputRow row(Instant due, ZoneId local) {
         return output.isJson()
-                ? new OutputRow().with("due", due.toString()).with("local", DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(due.atZone(local)))
-                : new OutputRow().with("time in " + local.getId(), ScheduleText.localTime(due, local)).with("instant", due.toString());
+                ? new OutputRow()
+                        .with("due", due.toString())
+                        .with("local", DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(due.atZone(local)))
+                : new OutputRow()
+                        .with("time in " + local.getId(), ScheduleText.localTime(due, local))
+                        .with("instant", due.toString());
     }
 
     /** The file comes first, so that a change can be previewed before it is deployed. */
     private Timing declared(String wanted) {
         for (Schedule schedule : config.read().schedules()) {
             if (schedule.name().equals(wanted)) {
-                err().println("As declared in " + config.file() + ": " + schedule.timing().describe());
+                err().println("As declared in " + config.file() + ": "
+                        + schedule.timing().describe());
                 return schedule.timing();
             }
         }
         ScheduleInfo stored = SchedulesVerbs.find(new ScheduleAdmin(source()), wanted);
-        return stored.definition().map(Schedule::timing).orElseThrow(() -> new VerbFailedException(
-                "The schedule %s is invalid: %s".formatted(wanted, SafeText.singleLine(stored.problem().orElse(stored.timingText())))));
+        return stored.definition()
+                .map(Schedule::timing)
+                .orElseThrow(() -> new VerbFailedException("The schedule %s is invalid: %s"
+                        .formatted(wanted, SafeText.singleLine(stored.problem().orElse(stored.timingText())))));
     }
 
     private Timing fromOptions() {

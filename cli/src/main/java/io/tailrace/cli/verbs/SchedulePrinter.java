@@ -1,30 +1,34 @@
 package io.tailrace.cli.verbs;
 
-import java.time.temporal.ChronoUnit;
-import java.time.Clock;
-import java.util.Comparator;
-import java.time.Instant;
-import java.util.List;
-import java.util.Locale;
-import io.tailrace.operations.schedule.OccurrenceInfo;
-import java.util.Optional;
-import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.operations.schedule.OccurrenceInfo;
 import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.schedule.ScheduleText;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
 /** Prints schedules and their occurrences. A field such as {@code lastSuccess} is headed "last success" outside JSON. */
 record SchedulePrinter(ResultPrinter output) {
 
     void printList(List<ScheduleInfo> schedules) {
-        output.printList(schedules, schedule -> output.isJson() ? details(schedule) : withPlainHeadings(summary(schedule)),
+        output.printList(
+                schedules,
+                schedule -> output.isJson() ? details(schedule) : withPlainHeadings(summary(schedule)),
                 "there are no schedules; those of a configuration file appear when an executor starts with it");
     }
 
     void printDetails(ScheduleInfo schedule, Optional<String> payload, List<OccurrenceInfo> history) {
         OutputRow row = details(schedule).with("payload", payload);
-        List<OutputRow> occurrences = history.stream().map(SchedulePrinter::occurrence).toList();
+        List<OutputRow> occurrences =
+                history.stream().map(SchedulePrinter::occurrence).toList();
         if (output.isJson()) {
             output.printRow(row.with("occurrences", occurrences));
             return;
@@ -34,10 +38,13 @@ record SchedulePrinter(ResultPrinter output) {
         output.out().println();
         output.printList(occurrences, SchedulePrinter::withPlainHeadings, "it has no occurrences yet");
         if (schedule.state() == ScheduleInfo.State.WAITING) {
-            history.stream().filter(each -> each.status() == OccurrenceInfo.Status.PENDING)
+            history.stream()
+                    .filter(each -> each.status() == OccurrenceInfo.Status.PENDING)
                     .min(Comparator.comparing(OccurrenceInfo::dueAt))
-                    .ifPresent(oldest -> output.out().printf(
-                            "%nTo see why it is pending:  %1$s trace %2$s%nTo give it up:             %1$s commands cancel %2$s%n", ProgramName.get(), oldest.command()));
+                    .ifPresent(oldest -> output.out()
+                            .printf(
+                                    "%nTo see why it is pending:  %1$s trace %2$s%nTo give it up:             %1$s commands cancel %2$s%n",
+                                    ProgramName.get(), oldest.command()));
         }
     }
 

@@ -1,42 +1,56 @@
 package io.tailrace.cli.verbs;
 
-import java.util.ArrayList;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.cli.output.ExitCodes;
-import java.util.function.Function;
-import java.util.List;
-import picocli.CommandLine.Mixin;
-import io.tailrace.operations.schedule.OccurrenceInfo;
-import picocli.CommandLine.Option;
-import java.util.Optional;
-import io.tailrace.cli.output.ResultPrinter.OutputRow;
-import picocli.CommandLine.Parameters;
-import io.tailrace.contract.schedule.Schedule;
-import io.tailrace.operations.schedule.ScheduleAdmin;
-import io.tailrace.operations.schedule.ScheduleInfo;
-import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.cli.options.ServerProbe;
-import io.tailrace.contract.config.TailraceConfig;
-import java.util.UUID;
+import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.output.VerbFailedException;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.SecretMask;
+import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.operations.schedule.OccurrenceInfo;
+import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.operations.schedule.ScheduleAdmin.Change;
+import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.schedule.ScheduleText.Action;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** The {@code schedules} verbs, which inspect and control recurring commands. */
-@Command(name = "schedules", description = "List, preview, pause and run recurring commands.",
-        subcommands = {SchedulesVerbs.ListVerb.class, SchedulesVerbs.ShowVerb.class, SchedulePreviewVerb.class, SchedulesVerbs.PauseVerb.class,
-            SchedulesVerbs.ResumeVerb.class, SchedulesVerbs.RunNowVerb.class, SchedulesVerbs.RemoveVerb.class})
+@Command(
+        name = "schedules",
+        description = "List, preview, pause and run recurring commands.",
+        subcommands = {
+            SchedulesVerbs.ListVerb.class,
+            SchedulesVerbs.ShowVerb.class,
+            SchedulePreviewVerb.class,
+            SchedulesVerbs.PauseVerb.class,
+            SchedulesVerbs.ResumeVerb.class,
+            SchedulesVerbs.RunNowVerb.class,
+            SchedulesVerbs.RemoveVerb.class
+        })
 @SuppressWarnings("NullAway.Init") // by picocli
 public final class SchedulesVerbs extends Verb.Group {
 
     static ScheduleInfo find(ScheduleAdmin admin, String name) {
-        return admin.find(name).orElseThrow(() -> new VerbFailedException(
-                "The schedule %s does not exist. `tailrace schedules list` shows those that do.".formatted(name)));
+        return admin.find(name)
+                .orElseThrow(() -> new VerbFailedException(
+                        "The schedule %s does not exist. `tailrace schedules list` shows those that do."
+                                .formatted(name)));
     }
 
-    @Command(name = "list", description = "List the schedules, with their state, next time and last result.", footer = {"  tailrace schedules list"})
+    @Command(
+            name = "list",
+            description = "List the schedules, with their state, next time and last result.",
+            footer = {"  tailrace schedules list"})
     static final class ListVerb extends Verb.OnOneSource {
 
         @Override
@@ -46,13 +60,19 @@ public final class SchedulesVerbs extends Verb.Group {
         }
     }
 
-    @Command(name = "show", description = "Show a schedule, what holds it up, and its latest and pending occurrences.", footer = {"  tailrace schedules show report"})
+    @Command(
+            name = "show",
+            description = "Show a schedule, what holds it up, and its latest and pending occurrences.",
+            footer = {"  tailrace schedules show report"})
     static final class ShowVerb extends Verb.OnOneSource {
 
         @Parameters(paramLabel = "<name>", description = "The schedule's name.")
         private String name;
 
-        @Option(names = "--limit", paramLabel = "<number>", description = "How many of the latest occurrences to show (default: 10). The last 100 are kept.")
+        @Option(
+                names = "--limit",
+                paramLabel = "<number>",
+                description = "How many of the latest occurrences to show (default: 10). The last 100 are kept.")
         private int limit = 10;
 
         @Option(names = "--payload", description = "Also print the payload, with secrets redacted.")
@@ -66,9 +86,15 @@ public final class SchedulesVerbs extends Verb.Group {
             TailraceConfig loaded = config.readAndProbe(ServerProbe.POSTGRES);
             ScheduleAdmin admin = new ScheduleAdmin(loaded.source());
             ScheduleInfo schedule = find(admin, name);
-            Optional<String> payload = schedule.definition().filter(any -> withPayload).flatMap(Schedule::json)
-                    .map(json -> loaded.redact().secrets().ofCommand(schedule.command()).redact(Bytes.utf8(json), "application/json")
-                            .map(Bytes::display).orElse(SecretMask.REDACTED));
+            Optional<String> payload = schedule.definition()
+                    .filter(any -> withPayload)
+                    .flatMap(Schedule::json)
+                    .map(json -> loaded.redact()
+                            .secrets()
+                            .ofCommand(schedule.command())
+                            .redact(Bytes.utf8(json), "application/json")
+                            .map(Bytes::display)
+                            .orElse(SecretMask.REDACTED));
             List<OccurrenceInfo> history = new ArrayList<>();
             for (OccurrenceInfo occurrence : admin.history(name, Integer.MAX_VALUE)) {
                 if (history.size() < limit || occurrence.status() == OccurrenceInfo.Status.PENDING) {
@@ -80,7 +106,12 @@ public final class SchedulesVerbs extends Verb.Group {
         }
     }
 
-    @Command(name = "pause", description = {"Pause a schedule until it is resumed, even across restarts.", "Commands that it has already inserted still run."},
+    @Command(
+            name = "pause",
+            description = {
+                "Pause a schedule until it is resumed, even across restarts.",
+                "Commands that it has already inserted still run."
+            },
             footer = {"  tailrace schedules pause report --why 'warehouse maintenance'"})
     static final class PauseVerb extends ChangeVerb {
 
@@ -90,7 +121,10 @@ public final class SchedulesVerbs extends Verb.Group {
         }
     }
 
-    @Command(name = "resume", description = "Resume a paused schedule. The times of the pause are not made up.", footer = {"  tailrace schedules resume report"})
+    @Command(
+            name = "resume",
+            description = "Resume a paused schedule. The times of the pause are not made up.",
+            footer = {"  tailrace schedules resume report"})
     static final class ResumeVerb extends ChangeVerb {
 
         @Override
@@ -99,8 +133,12 @@ public final class SchedulesVerbs extends Verb.Group {
         }
     }
 
-    @Command(name = "run-now", description = {"Insert a schedule's command once more, even if the schedule is paused.",
-            "Its regular times stay. Fails while an earlier command is pending, unless the schedule allows overlap."},
+    @Command(
+            name = "run-now",
+            description = {
+                "Insert a schedule's command once more, even if the schedule is paused.",
+                "Its regular times stay. Fails while an earlier command is pending, unless the schedule allows overlap."
+            },
             footer = {"  tailrace schedules run-now report"})
     static final class RunNowVerb extends ChangeVerb {
 
@@ -110,7 +148,12 @@ public final class SchedulesVerbs extends Verb.Group {
         }
     }
 
-    @Command(name = "remove", description = {"Remove a schedule and its history.", "Fails while an executor declares it. Commands that it has already inserted still run."},
+    @Command(
+            name = "remove",
+            description = {
+                "Remove a schedule and its history.",
+                "Fails while an executor declares it. Commands that it has already inserted still run."
+            },
             footer = {"  tailrace schedules remove report"})
     static final class RemoveVerb extends ChangeVerb {
 
@@ -141,9 +184,13 @@ public final class SchedulesVerbs extends Verb.Group {
                 log.complete(action.outcome(result.change()));
             }
             if (output.isJson()) {
-                output.printRow(new OutputRow().with("name", name).with("outcome", action.outcome(result.change())).with("id", result.command().map(UUID::toString)));
+                output.printRow(new OutputRow()
+                        .with("name", name)
+                        .with("outcome", action.outcome(result.change()))
+                        .with("id", result.command().map(UUID::toString)));
             }
-            String sentence = action.describe(name, result.change()) + result.command().map(id -> " The command is " + id + ".").orElse("");
+            String sentence = action.describe(name, result.change())
+                    + result.command().map(id -> " The command is " + id + ".").orElse("");
             if (result.change() != Change.OK && result.change() != Change.UNCHANGED) {
                 throw new VerbFailedException(sentence);
             }

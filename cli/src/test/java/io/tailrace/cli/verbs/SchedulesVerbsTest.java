@@ -1,16 +1,18 @@
 package io.tailrace.cli.verbs;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.cli.CliRunner;
 import io.tailrace.embedded.harness.ConfigTree;
-import java.util.List;
-import java.util.Map;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.nio.file.Path;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
-import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.io.TempDir;
+
 @RealParts
 class SchedulesVerbsTest {
 
@@ -24,18 +26,24 @@ class SchedulesVerbsTest {
         prepare(stack);
         stack.createTopic("operations", 1);
 
-        assertThat(run(0, "schedules pause report --by night-shift --why stocktaking")).contains("is paused");
-        assertThat(run(0, "schedules show report")).containsPattern("paused by +night-shift").contains("stocktaking");
+        assertThat(run(0, "schedules pause report --by night-shift --why stocktaking"))
+                .contains("is paused");
+        assertThat(run(0, "schedules show report"))
+                .containsPattern("paused by +night-shift")
+                .contains("stocktaking");
         run(0, "schedules resume report");
         assertThat(run(0, "schedules resume report")).contains("was not paused");
-        String id = JSON.readTree(run(0, "schedules run-now report -o json")).path("id").asText();
+        String id = JSON.readTree(run(0, "schedules run-now report -o json"))
+                .path("id")
+                .asText();
         assertThat(run(1, "schedules run-now report")).contains("is pending");
         stack.execute("UPDATE tailrace.schedule SET next_at = now()");
         assertThat(run(0, "schedules show report")).contains("waiting", "commands cancel " + id);
         run(0, "schedules remove report");
         assertThat(run(1, "schedules show report")).contains("does not exist");
 
-        assertThat(JSON.readTree(run(0, "log -o json")).findValuesAsText("result")).containsExactly("removed", "pending", "started", "unchanged", "resumed", "paused");
+        assertThat(JSON.readTree(run(0, "log -o json")).findValuesAsText("result"))
+                .containsExactly("removed", "pending", "started", "unchanged", "resumed", "paused");
     }
 
     @Test
@@ -51,14 +59,16 @@ class SchedulesVerbsTest {
 
         stack.execute("UPDATE tailrace.schedule SET next_at = now() - interval '1 hour'");
         assertThat(run(0, "schedules show report")).contains("Check that an executor runs");
-        stack.execute("UPDATE tailrace.schedule SET declared_by = 'executor', confirmed_at = now() + interval '1 hour'");
+        stack.execute(
+                "UPDATE tailrace.schedule SET declared_by = 'executor', confirmed_at = now() + interval '1 hour'");
         assertThat(run(1, "schedules remove report")).contains("an executor declares it");
         stack.execute("SELECT tailrace.declare_schedule('never', 'a', cron => '0 0 30 2 *')");
         assertThat(run(1, "schedules preview never")).contains("is invalid");
     }
 
     private void prepare(Stack stack) throws Exception {
-        JSON.writeValue(directory.resolve("tailrace.yml").toFile(),
+        JSON.writeValue(
+                directory.resolve("tailrace.yml").toFile(),
                 new ConfigTree(stack.postgres().port(), stack.database(), stack.bootstrapServers())
                         .set("namespace", stack.namespace())
                         .set("redact.commands", Map.of("reports.nightly", List.of("pin")))

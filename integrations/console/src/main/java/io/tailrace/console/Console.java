@@ -79,7 +79,7 @@ public final class Console implements AutoCloseable {
     private void register(Routes routes) {
         new CommandPages(backend).register(routes);
         new SchedulePages(backend).register(routes);
-new NamesPage(backend).register(routes);
+        new NamesPage(backend).register(routes);
         ReplayPages.register(routes, backend, options.readOnly());
         LogPage.register(routes, backend);
         RowPages rows = RowPages.register(routes, backend);

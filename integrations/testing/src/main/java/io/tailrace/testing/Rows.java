@@ -92,11 +92,12 @@ final class Rows {
     }
 
     int countPending(Connection connection, List<UUID> ids) throws SQLException {
-String sql = "SELECT count(*) FROM " + commands + " WHERE status = 'PENDING' AND id = ANY (?)";
-return list(connection, sql, row -> row.getInt(1), connection.createArrayOf("uuid", ids.toArray())).get(0);
-}
+        String sql = "SELECT count(*) FROM " + commands + " WHERE status = 'PENDING' AND id = ANY (?)";
+        return list(connection, sql, row -> row.getInt(1), connection.createArrayOf("uuid", ids.toArray()))
+                .get(0);
+    }
 
-/** Returns the place after the highest one in the table. */
+    /** Returns the place after the highest one in the table. */
     Place nextPlace(Connection connection) throws SQLException {
         String sql = "SELECT coalesce(max(place) + 1, 0) FROM " + commands;
         return list(connection, sql, row -> Place.unpacked(row.getLong(1))).get(0);

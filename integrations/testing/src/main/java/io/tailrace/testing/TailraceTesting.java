@@ -1,8 +1,5 @@
 package io.tailrace.testing;
 
-import io.tailrace.contract.schedule.Occurrence;
-import io.tailrace.contract.schedule.Schedule;
-import java.util.stream.Stream;
 import io.tailrace.client.Command;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
@@ -10,6 +7,8 @@ import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.schedule.Occurrence;
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.run.HandlerWatchdog;
 import java.sql.Connection;
@@ -23,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +47,7 @@ public final class TailraceTesting {
     private final TableNames tables;
     private final Rows queries;
     private final TestCommandRunner runner;
-private final TestSchedules schedules;
+    private final TestSchedules schedules;
     private final @Nullable OrmSession session;
     private final TestClock clock = new TestClock();
 
@@ -59,7 +59,11 @@ private final TestSchedules schedules;
         this.tables = builder.tables;
         this.queries = new Rows(builder.tables);
         this.runner = new TestCommandRunner(connection, queries, handlers, builder.tables, builder.executor, clock);
-this.schedules = new TestSchedules(connection, tables, Stream.concat(builder.handlers.schedules().stream(), builder.schedules.stream()).toList());
+        this.schedules = new TestSchedules(
+                connection,
+                tables,
+                Stream.concat(builder.handlers.schedules().stream(), builder.schedules.stream())
+                        .toList());
     }
 
     /** Creates an instance with the default table names and no handlers, for inspecting events and commands. */
@@ -127,11 +131,11 @@ this.schedules = new TestSchedules(connection, tables, Stream.concat(builder.han
         List<Run> all = new ArrayList<>();
         try (HandlerWatchdog guard = new HandlerWatchdog()) {
             int previousCount = -1;
-Instant now = now();
-int rounds = 0;
+            Instant now = now();
+            int rounds = 0;
             while (all.size() > previousCount) {
-// A schedule's backlog can take more rounds, but it ends.
-if (!schedules.insertDue(now) && rounds++ == MAX_ROUNDS) {
+                // A schedule's backlog can take more rounds, but it ends.
+                if (!schedules.insertDue(now) && rounds++ == MAX_ROUNDS) {
                     throw new IllegalStateException(
                             ("commands are still due after %d rounds; check for a handler that keeps scheduling commands without a "
                                             + "delay. Last run: %s")
@@ -231,7 +235,7 @@ if (!schedules.insertDue(now) && rounds++ == MAX_ROUNDS) {
     public void reset() {
         clock.set(null);
         runner.reset();
-schedules.reset();
+        schedules.reset();
     }
 
     /** Returns the clock to pass to the code under test. It follows the system clock until it is set. */
@@ -295,7 +299,7 @@ schedules.reset();
         private TableNames tables = TableNames.DEFAULT;
         private @Nullable OrmSession session;
         private Handlers handlers = Handlers.none();
-private List<Schedule> schedules = List.of();
+        private List<Schedule> schedules = List.of();
         private OriginProvider origin = () -> Origin.NONE;
         private ExecutorConfig executor = new ExecutorConfig(
                 1,
@@ -322,12 +326,12 @@ private List<Schedule> schedules = List.of();
         }
 
         /** Sets the schedules that exist beside those of the handlers, such as those of a configuration file. */
-public Builder schedules(List<Schedule> declared) {
-this.schedules = List.copyOf(declared);
-return this;
-}
+        public Builder schedules(List<Schedule> declared) {
+            this.schedules = List.copyOf(declared);
+            return this;
+        }
 
-/** Sets the origin of commands that {@link TailraceTesting#run(Command)} schedules. */
+        /** Sets the origin of commands that {@link TailraceTesting#run(Command)} schedules. */
         public Builder origin(OriginProvider provider) {
             this.origin = provider;
             return this;

@@ -1,22 +1,22 @@
 package io.tailrace.testing;
 
-import java.util.ArrayList;
-import java.sql.Connection;
-import java.util.HashMap;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import io.tailrace.contract.schedule.Occurrence;
-import java.util.Optional;
+import io.tailrace.client.Command;
+import io.tailrace.client.TailraceClient;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Origin;
-import java.sql.SQLException;
+import io.tailrace.contract.schedule.Occurrence;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.schedule.SchedulePlan;
-import io.tailrace.contract.name.TableNames;
-import io.tailrace.client.TailraceClient;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import io.tailrace.client.Command;
 
 /**
  * Inserts the commands of schedules in the test's transaction, by the same plan as an executor. The schedules' progress
@@ -40,16 +40,20 @@ final class TestSchedules {
         this.rows = new Rows(tables);
         for (Schedule schedule : declared) {
             if (schedules.put(schedule.name(), schedule) != null) {
-                throw new IllegalArgumentException("the schedule '%s' is declared twice; remove or rename one".formatted(schedule.name()));
+                throw new IllegalArgumentException(
+                        "the schedule '%s' is declared twice; remove or rename one".formatted(schedule.name()));
             }
         }
     }
 
     void start(Instant now) {
         if (schedules.isEmpty()) {
-            throw new IllegalStateException("no schedule is declared; add one to the Handlers, or pass it to the builder's schedules");
+            throw new IllegalStateException(
+                    "no schedule is declared; add one to the Handlers, or pass it to the builder's schedules");
         }
-        schedules.values().forEach(schedule -> move(schedule, now, schedule.timing().next(now)));
+        schedules
+                .values()
+                .forEach(schedule -> move(schedule, now, schedule.timing().next(now)));
     }
 
     void reset() {
@@ -63,7 +67,8 @@ final class TestSchedules {
         for (Cursor cursor : List.copyOf(cursors.values())) {
             Schedule schedule = cursor.schedule();
             int pending = rows.countPending(connection, inserted.getOrDefault(schedule.name(), List.of()));
-            SchedulePlan plan = SchedulePlan.of(schedule, cursor.countedFrom(), Optional.of(cursor.next()), pending, now);
+            SchedulePlan plan =
+                    SchedulePlan.of(schedule, cursor.countedFrom(), Optional.of(cursor.next()), pending, now);
             for (Instant dueAt : plan.due()) {
                 insert(new Occurrence(schedule.name(), dueAt, false));
                 hasInserted = true;
@@ -77,19 +82,25 @@ final class TestSchedules {
     UUID insert(Occurrence occurrence) throws SQLException {
         Schedule schedule = schedules.get(occurrence.schedule());
         if (schedule == null) {
-            throw new IllegalStateException("there is no schedule '%s'; declared names: %s".formatted(occurrence.schedule(), schedules.keySet()));
+            throw new IllegalStateException("there is no schedule '%s'; declared names: %s"
+                    .formatted(occurrence.schedule(), schedules.keySet()));
         }
         Command command = Command.of(schedule.command()).headers(occurrence.headers());
         command = schedule.key().map(command::key).orElse(command);
         command = schedule.json().map(command::json).orElse(command);
-        UUID id = TailraceClient.builder().tables(tables)
+        UUID id = TailraceClient.builder()
+                .tables(tables)
                 .origin(() -> new Origin(schedule.tenantId().orElse(null), null, null, null, null, null))
-                .build().commands().schedule(connection, command, occurrence.dueAt());
+                .build()
+                .commands()
+                .schedule(connection, command, occurrence.dueAt());
         inserted.computeIfAbsent(schedule.name(), any -> new ArrayList<>()).add(id);
         return id;
     }
 
     private void move(Schedule schedule, Instant countedFrom, Optional<Instant> next) {
-        next.ifPresentOrElse(at -> cursors.put(schedule.name(), new Cursor(schedule, countedFrom, at)), () -> cursors.remove(schedule.name()));
+        next.ifPresentOrElse(
+                at -> cursors.put(schedule.name(), new Cursor(schedule, countedFrom, at)),
+                () -> cursors.remove(schedule.name()));
     }
 }

@@ -1,27 +1,28 @@
 package io.tailrace.testing;
 
-import java.util.ArrayList;
-import io.tailrace.executor.handler.CommandContext;
-import io.tailrace.executor.handler.CommandHandler;
-import java.sql.Connection;
-import java.time.Duration;
-import io.tailrace.executor.handler.Handlers;
-import java.time.Instant;
-import java.util.List;
-import io.tailrace.contract.name.Namespace;
-import io.tailrace.contract.schedule.Occurrence;
-import io.tailrace.schema.Ownership;
-import io.tailrace.testkit.RealParts;
-import io.tailrace.executor.handler.Result;
-import java.sql.SQLException;
-import io.tailrace.contract.schedule.Schedule;
-import io.tailrace.schema.Schema;
-import io.tailrace.schema.Scope;
-import java.util.Set;
-import io.tailrace.testkit.Stack;
-import io.tailrace.contract.name.TableNames;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.schedule.Occurrence;
+import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.executor.handler.CommandContext;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
+import io.tailrace.schema.Scope;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 @RealParts
@@ -46,7 +47,9 @@ class TestSchedulesTest {
             testing.reset();
             drainAt(testing, 9).none();
 
-            assertThat(seen).containsExactly(new Occurrence("report", hour(2), false), new Occurrence("report", hour(5), false));
+            assertThat(seen)
+                    .containsExactly(
+                            new Occurrence("report", hour(2), false), new Occurrence("report", hour(5), false));
         }
     }
 
@@ -68,7 +71,8 @@ class TestSchedulesTest {
     @Test
     void runScheduleInsertsTheDeclaredCommand(Stack stack) throws Exception {
         try (Connection connection = open(stack)) {
-            TailraceTesting testing = testing(connection, HOURLY.key("k").json("7").tenantId("north"));
+            TailraceTesting testing =
+                    testing(connection, HOURLY.key("k").json("7").tenantId("north"));
 
             assertThat(testing.runSchedule("report").key()).contains("k");
 
@@ -94,7 +98,10 @@ class TestSchedulesTest {
                 return result;
             }
         };
-        TailraceTesting testing = TailraceTesting.builder(connection).handlers(Handlers.of(handler)).schedules(List.of(schedules)).build();
+        TailraceTesting testing = TailraceTesting.builder(connection)
+                .handlers(Handlers.of(handler))
+                .schedules(List.of(schedules))
+                .build();
         testing.setClock(START);
         return testing;
     }
@@ -110,7 +117,11 @@ class TestSchedulesTest {
 
     private static Connection open(Stack stack) throws SQLException {
         Connection connection = stack.connect();
-        Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Ownership.of(new Namespace(stack.namespace()), stack.database()));
+        Schema.migrate(
+                connection,
+                TableNames.DEFAULT,
+                Scope.ALL,
+                Ownership.of(new Namespace(stack.namespace()), stack.database()));
         connection.setAutoCommit(false);
         return connection;
     }

@@ -1,18 +1,20 @@
 package io.tailrace.operations.schedule;
 
-import java.time.format.DateTimeFormatter;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Optional;
-import java.time.ZoneId;
+
 /** The words in which the command line and the console describe a schedule. */
 public final class ScheduleText {
 
     /** An executor looks at schedules every few seconds, so a longer delay has a cause. */
     private static final Duration MAX_DELAY = Duration.ofMinutes(1);
 
-    private static final DateTimeFormatter LOCAL_TIME = DateTimeFormatter.ofPattern("EEE uuuu-MM-dd HH:mm:ss xxx", Locale.ENGLISH);
+    private static final DateTimeFormatter LOCAL_TIME =
+            DateTimeFormatter.ofPattern("EEE uuuu-MM-dd HH:mm:ss xxx", Locale.ENGLISH);
 
     private ScheduleText() {}
 
@@ -36,18 +38,28 @@ public final class ScheduleText {
 
     /** Says why a schedule does not run or succeed, and what to do. Empty if all is well. */
     public static Optional<String> advice(ScheduleInfo schedule, Instant now) {
-Optional<String> correction = schedule.problem().map(problem -> "Correct its declaration: " + problem);
+        Optional<String> correction = schedule.problem().map(problem -> "Correct its declaration: " + problem);
         return switch (schedule.state()) {
             case PAUSED -> Optional.of("It is not due until an operator resumes it.");
             case INVALID -> correction;
-            case UNDECLARED -> Optional.of("No running executor declares it. Start one, or remove the schedule if it is no longer wanted.");
-            case NEW -> correction.or(() -> Optional.of("No executor has planned it yet. A running one does so within seconds."));
+            case UNDECLARED ->
+                Optional.of(
+                        "No running executor declares it. Start one, or remove the schedule if it is no longer wanted.");
+            case NEW ->
+                correction.or(
+                        () -> Optional.of("No executor has planned it yet. A running one does so within seconds."));
             case ENDED -> Optional.of("Its last time has passed.");
             case WAITING -> Optional.of("It is due, but waits until its pending command finishes or is cancelled.");
-            case ACTIVE -> schedule.nextAt().filter(next -> next.plus(MAX_DELAY).isBefore(now))
-                    .map(next -> "It is behind its time. Check that an executor runs.")
-                    .or(() -> schedule.last().filter(last -> last.status() == OccurrenceInfo.Status.DEAD)
-                            .map(last -> "Its last command is a dead letter. Fix the cause, then replay it or run the schedule now."));
+            case ACTIVE ->
+                schedule.nextAt()
+                        .filter(next -> next.plus(MAX_DELAY).isBefore(now))
+                        .map(next -> "It is behind its time. Check that an executor runs.")
+                        .or(
+                                () -> schedule.last()
+                                        .filter(last -> last.status() == OccurrenceInfo.Status.DEAD)
+                                        .map(
+                                                last ->
+                                                        "Its last command is a dead letter. Fix the cause, then replay it or run the schedule now."));
         };
     }
 
@@ -77,8 +89,11 @@ Optional<String> correction = schedule.problem().map(problem -> "Correct its dec
                 case OK -> "is " + done;
                 case UNCHANGED -> unchanged;
                 case NOT_FOUND -> "does not exist";
-                case PENDING -> unchanged + ", because an earlier command of it is pending. Wait for that command, or cancel it";
-                case STILL_DECLARED -> unchanged + ", because an executor declares it. Delete it from the file or the code, restart the executors, and try again after 90 s";
+                case PENDING ->
+                    unchanged + ", because an earlier command of it is pending. Wait for that command, or cancel it";
+                case STILL_DECLARED ->
+                    unchanged
+                            + ", because an executor declares it. Delete it from the file or the code, restart the executors, and try again after 90 s";
             };
             return "The schedule " + name + " " + result + ".";
         }

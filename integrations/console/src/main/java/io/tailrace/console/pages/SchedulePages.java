@@ -1,26 +1,5 @@
 package io.tailrace.console.pages;
 
-import java.util.ArrayList;
-import io.tailrace.console.data.Backend;
-import j2html.tags.DomContent;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import io.tailrace.operations.schedule.OccurrenceInfo;
-import io.tailrace.operations.OperatorLog;
-import java.util.Optional;
-import io.tailrace.console.web.Page;
-import io.tailrace.console.web.Request;
-import io.tailrace.console.web.Routes;
-import io.tailrace.operations.schedule.ScheduleAdmin;
-import io.tailrace.operations.schedule.ScheduleInfo;
-import io.tailrace.operations.schedule.ScheduleText;
-import io.tailrace.console.data.Snapshot;
-import java.util.stream.Stream;
-import io.tailrace.contract.timing.Timing;
-import io.tailrace.console.web.Ui.Tone;
-import io.tailrace.console.web.Ui;
-import io.tailrace.console.web.Visit;
 import static j2html.TagCreator.code;
 import static j2html.TagCreator.div;
 import static j2html.TagCreator.dl;
@@ -29,7 +8,28 @@ import static j2html.TagCreator.h2;
 import static j2html.TagCreator.p;
 import static j2html.TagCreator.text;
 
+import io.tailrace.console.data.Backend;
+import io.tailrace.console.data.Snapshot;
+import io.tailrace.console.web.Page;
+import io.tailrace.console.web.Request;
+import io.tailrace.console.web.Routes;
+import io.tailrace.console.web.Ui;
+import io.tailrace.console.web.Ui.Tone;
+import io.tailrace.console.web.Visit;
+import io.tailrace.contract.timing.Timing;
+import io.tailrace.operations.OperatorLog;
+import io.tailrace.operations.schedule.OccurrenceInfo;
+import io.tailrace.operations.schedule.ScheduleAdmin;
+import io.tailrace.operations.schedule.ScheduleInfo;
+import io.tailrace.operations.schedule.ScheduleText;
 import io.tailrace.operations.schedule.ScheduleText.Action;
+import j2html.tags.DomContent;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The list of schedules, and the page of one schedule with its occurrences and actions. */
 public final class SchedulePages {
@@ -62,16 +62,25 @@ public final class SchedulePages {
 
     private Page list(Visit visit) {
         List<SourceChoice> sources = SourceChoice.all(backend);
-        return Page.live("Schedules", sources.get(0).command("schedules", "list"), each(sources, source -> div(source.heading(), table(visit, source))));
+        return Page.live(
+                "Schedules",
+                sources.get(0).command("schedules", "list"),
+                each(sources, source -> div(source.heading(), table(visit, source))));
     }
 
     private DomContent table(Visit visit, SourceChoice source) {
-        Snapshot<List<ScheduleInfo>> schedules = backend.fromDatabase(source.config(), List.of("schedules"), () -> reader(source).list(MAX_SCHEDULES));
-        return visit.show(schedules, all -> div(Ui.table(
-                        List.of("Name", "Command", "When", "State", "Next", "Last run", "Last success"),
-                        all, schedule -> cells(source, schedule),
-                        "There are no schedules. Declare one in the configuration file, in SQL or in Java."))
-                .condWith(all.size() == MAX_SCHEDULES, p("Only " + Ui.number(MAX_SCHEDULES) + " are shown. The command line lists all.")));
+        Snapshot<List<ScheduleInfo>> schedules = backend.fromDatabase(
+                source.config(), List.of("schedules"), () -> reader(source).list(MAX_SCHEDULES));
+        return visit.show(
+                schedules,
+                all -> div(Ui.table(
+                                List.of("Name", "Command", "When", "State", "Next", "Last run", "Last success"),
+                                all,
+                                schedule -> cells(source, schedule),
+                                "There are no schedules. Declare one in the configuration file, in SQL or in Java."))
+                        .condWith(
+                                all.size() == MAX_SCHEDULES,
+                                p("Only " + Ui.number(MAX_SCHEDULES) + " are shown. The command line lists all.")));
     }
 
     private List<DomContent> cells(SourceChoice source, ScheduleInfo schedule) {
@@ -88,11 +97,20 @@ public final class SchedulePages {
     private Page schedule(Visit visit) {
         SourceChoice source = SourceChoice.of(backend, visit.request());
         String name = visit.request().required("name");
-        Snapshot<Optional<ScheduleInfo>> schedule = backend.fromDatabase(source.config(), List.of("schedule", name), () -> reader(source).find(name));
-        return Page.live("Schedule: " + name + source.suffix(), source.command("schedules", "show", name),
-                visit.show(schedule, found -> found.isEmpty()
-                        ? p("There is no schedule of this name.")
-                        : div(facts(source, found.get()), actions(visit, source, found.get()), h2("Occurrences"), history(visit, source, name))));
+        Snapshot<Optional<ScheduleInfo>> schedule = backend.fromDatabase(
+                source.config(), List.of("schedule", name), () -> reader(source).find(name));
+        return Page.live(
+                "Schedule: " + name + source.suffix(),
+                source.command("schedules", "show", name),
+                visit.show(
+                        schedule,
+                        found -> found.isEmpty()
+                                ? p("There is no schedule of this name.")
+                                : div(
+                                        facts(source, found.get()),
+                                        actions(visit, source, found.get()),
+                                        h2("Occurrences"),
+                                        history(visit, source, name))));
     }
 
     private DomContent facts(SourceChoice source, ScheduleInfo schedule) {
@@ -100,10 +118,14 @@ public final class SchedulePages {
                 Ui.fact("State", state(schedule)),
                 Ui.fact("Command", CommandPages.nameLink(source, schedule.command())),
                 Ui.fact("When", code(schedule.timingText()))));
-        schedule.pause().ifPresent(pause -> facts.addAll(List.of(
-                Ui.fact("Paused since", Ui.time(pause.since())), Ui.fact("Paused by", text(pause.by())), Ui.fact("Paused because", text(pause.note())))));
+        schedule.pause()
+                .ifPresent(pause -> facts.addAll(List.of(
+                        Ui.fact("Paused since", Ui.time(pause.since())),
+                        Ui.fact("Paused by", text(pause.by())),
+                        Ui.fact("Paused because", text(pause.note())))));
         schedule.definition().ifPresent(definition -> {
-            ScheduleText.next(schedule).ifPresent(next -> facts.add(Ui.fact("Next times", times(definition.timing(), next))));
+            ScheduleText.next(schedule)
+                    .ifPresent(next -> facts.add(Ui.fact("Next times", times(definition.timing(), next))));
             facts.add(Ui.fact("Missed runs", text(ScheduleText.word(definition.missed()))));
             facts.add(Ui.fact("Overlap", text(ScheduleText.word(definition.overlap()))));
             definition.key().ifPresent(key -> facts.add(Ui.fact("Key", text(key))));
@@ -129,24 +151,44 @@ public final class SchedulePages {
                 schedule.pause().isPresent()
                         ? visit.action("schedule-resume", "Resume", fields)
                         : visit.action("schedule-pause", "Pause", fields, Ui.field(visit.request(), "Why", "why")),
-                div(visit.action("schedule-run-now", "Run now", fields)).withClass("actions")
+                div(visit.action("schedule-run-now", "Run now", fields))
+                        .withClass("actions")
                         .condWith(!visit.readOnly(), Ui.link("Remove…", "schedule-removal", fields)));
     }
 
     private DomContent history(Visit visit, SourceChoice source, String name) {
-        Snapshot<List<OccurrenceInfo>> history = backend.fromDatabase(source.config(), List.of("occurrences", name), () -> reader(source).history(name, MAX_OCCURRENCES));
-        return visit.show(history, all -> Ui.table(List.of("Due", "Started by", "Status", "Finished", "Id"), all,
-                run -> List.of(Ui.time(run.dueAt()), text(run.manual() ? "operator" : "schedule"), status(run), time(run.finishedAt()), Ui.rowLink(run.command().toString())),
-                "It has no occurrences yet."));
+        Snapshot<List<OccurrenceInfo>> history = backend.fromDatabase(
+                source.config(),
+                List.of("occurrences", name),
+                () -> reader(source).history(name, MAX_OCCURRENCES));
+        return visit.show(
+                history,
+                all -> Ui.table(
+                        List.of("Due", "Started by", "Status", "Finished", "Id"),
+                        all,
+                        run -> List.of(
+                                Ui.time(run.dueAt()),
+                                text(run.manual() ? "operator" : "schedule"),
+                                status(run),
+                                time(run.finishedAt()),
+                                Ui.rowLink(run.command().toString())),
+                        "It has no occurrences yet."));
     }
 
     /** Removing cannot be undone, so it has a page of its own that names the schedule. */
     private Page removal(Visit visit) {
         SourceChoice source = SourceChoice.of(backend, visit.request());
         String name = visit.request().required("name");
-        return Page.still("Remove the schedule " + name + source.suffix(), source.command("schedules", "remove", name),
-                p("This deletes the schedule and its history, and cannot be undone. Commands that it has already inserted still run."),
-                visit.action("schedule-remove", "Remove schedule", source.with(Map.of("name", name)), Ui.field(visit.request(), "Why", "why")));
+        return Page.still(
+                "Remove the schedule " + name + source.suffix(),
+                source.command("schedules", "remove", name),
+                p(
+                        "This deletes the schedule and its history, and cannot be undone. Commands that it has already inserted still run."),
+                visit.action(
+                        "schedule-remove",
+                        "Remove schedule",
+                        source.with(Map.of("name", name)),
+                        Ui.field(visit.request(), "Why", "why")));
     }
 
     private DomContent state(ScheduleInfo schedule) {
@@ -157,7 +199,9 @@ public final class SchedulePages {
             case INVALID, UNDECLARED -> Tone.BAD;
             case NEW, ENDED -> Tone.MUTED;
         };
-        return each(Ui.badge(tone, ScheduleText.word(schedule.state())), div(advice.orElse("")).withClass("muted"));
+        return each(
+                Ui.badge(tone, ScheduleText.word(schedule.state())),
+                div(advice.orElse("")).withClass("muted"));
     }
 
     private static DomContent status(OccurrenceInfo occurrence) {
@@ -185,9 +229,11 @@ public final class SchedulePages {
             case REMOVE -> admin.remove(name);
         };
         String target = name + source.suffix();
-        new OperatorLog(backend.config()).record(request.user(), "schedules " + ScheduleText.word(action), target, action.outcome(change), why);
+        new OperatorLog(backend.config())
+                .record(request.user(), "schedules " + ScheduleText.word(action), target, action.outcome(change), why);
         return new Routes.ActionResult(
                 action == Action.REMOVE ? "./schedules" : Ui.address("schedule", source.with(Map.of("name", name))),
-                action.describe(target, change), change == ScheduleAdmin.Change.OK);
+                action.describe(target, change),
+                change == ScheduleAdmin.Change.OK);
     }
 }

@@ -45,7 +45,7 @@ public record Layout(String namespace) {
             Map.entry("keys", "Keys"),
             Map.entry("commands", "Commands"),
             Map.entry("schedules", "Schedules"),
-Map.entry("names", "Names"),
+            Map.entry("names", "Names"),
             Map.entry("log", "Log"));
 
     /** The menu entry of each page that has none of its own. */

@@ -90,26 +90,32 @@ class FlowPagesTest {
     }
 
     @Test
-void showsAndChangesASchedule(Stack stack) throws Exception {
-TailraceConfig config = config(stack, stack.bootstrapServers(), List.of(source(stack, "west", stack.postgres().port())));
-stack.createTopic("operations", 1);
-stack.execute("SELECT tailrace.declare_schedule('report', 'mail', cron => '0 2 * * *', zone => 'Europe/Berlin', ordering_key => '<b>')",
-"UPDATE tailrace.schedule SET next_at = '2999-01-01 01:00Z'");
-String name = "name=report";
-try (Console console = new Console(config, WRITABLE, Clock.systemUTC())) {
-shows(console, "schedules", "", "0 2 * * * (Europe/Berlin)", "2999-01-01 01:00:00 UTC");
-shows(console, "schedule", name, "2999-01-03 02:00:00 +01:00", "&lt;b&gt;", "no occurrences");
-send(console, "POST", "schedule-pause", name + "&why=<b>stocktaking");
-send(console, "POST", "schedule-run-now", name);
-shows(console, "schedule", name, "stocktaking", "Resume", "pending", "row?id=");
-send(console, "POST", "schedule-resume", name);
-send(console, "POST", "schedule-remove", name);
-shows(console, "schedule", name, "There is no schedule");
-}
-assertThat(new OperatorLog(config).latest()).extracting(OperatorLog.Entry::result).containsExactly("removed", "resumed", "started", "paused");
-}
+    void showsAndChangesASchedule(Stack stack) throws Exception {
+        TailraceConfig config = config(
+                stack,
+                stack.bootstrapServers(),
+                List.of(source(stack, "west", stack.postgres().port())));
+        stack.createTopic("operations", 1);
+        stack.execute(
+                "SELECT tailrace.declare_schedule('report', 'mail', cron => '0 2 * * *', zone => 'Europe/Berlin', ordering_key => '<b>')",
+                "UPDATE tailrace.schedule SET next_at = '2999-01-01 01:00Z'");
+        String name = "name=report";
+        try (Console console = new Console(config, WRITABLE, Clock.systemUTC())) {
+            shows(console, "schedules", "", "0 2 * * * (Europe/Berlin)", "2999-01-01 01:00:00 UTC");
+            shows(console, "schedule", name, "2999-01-03 02:00:00 +01:00", "&lt;b&gt;", "no occurrences");
+            send(console, "POST", "schedule-pause", name + "&why=<b>stocktaking");
+            send(console, "POST", "schedule-run-now", name);
+            shows(console, "schedule", name, "stocktaking", "Resume", "pending", "row?id=");
+            send(console, "POST", "schedule-resume", name);
+            send(console, "POST", "schedule-remove", name);
+            shows(console, "schedule", name, "There is no schedule");
+        }
+        assertThat(new OperatorLog(config).latest())
+                .extracting(OperatorLog.Entry::result)
+                .containsExactly("removed", "resumed", "started", "paused");
+    }
 
-@Test
+    @Test
     @Tag("long")
     void showsWhatIsKnownWhileServersAreDown(Stack stack) throws Exception {
         MutableClock clock = MutableClock.at(Instant.now());

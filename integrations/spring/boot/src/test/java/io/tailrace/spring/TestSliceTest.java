@@ -1,11 +1,11 @@
 package io.tailrace.spring;
 
-import io.tailrace.contract.schedule.Schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.client.Command;
 import io.tailrace.client.CommandChange;
 import io.tailrace.client.Event;
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.spring.JpaTransactionsTest.Effect;
@@ -106,13 +106,13 @@ class TestSliceTest {
         }
 
         void runsSchedules() throws SQLException {
-testing.startSchedules();
-testing.advance(Duration.ofDays(1));
-assertThat(testing.drain()).hasSize(2);
-assertThat(saved()).containsExactly(7, 8);
-}
+            testing.startSchedules();
+            testing.advance(Duration.ofDays(1));
+            assertThat(testing.drain()).hasSize(2);
+            assertThat(saved()).containsExactly(7, 8);
+        }
 
-private List<Integer> saved() {
+        private List<Integer> saved() {
             return entities.createQuery("SELECT id FROM effect ORDER BY id", Integer.class)
                     .getResultList();
         }
@@ -124,11 +124,11 @@ private List<Integer> saved() {
         @Configuration(proxyBeanMethods = false)
         static class Application {
             @Bean
-Schedule daily() {
-return Schedule.cron("from-bean", "save", "@daily").json("8");
-}
+            Schedule daily() {
+                return Schedule.cron("from-bean", "save", "@daily").json("8");
+            }
 
-@Bean
+            @Bean
             DataSource dataSource() {
                 return Objects.requireNonNull(database);
             }

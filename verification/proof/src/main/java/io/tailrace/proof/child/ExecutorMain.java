@@ -23,7 +23,8 @@ public final class ExecutorMain {
                 settings.config(),
                 Handlers.of(
                         new ScriptedHandler(settings, parent, clock, false),
-                        new ScriptedHandler(settings, parent, clock, true), new OccurrenceHandler(clock)),
+                        new ScriptedHandler(settings, parent, clock, true),
+                        new OccurrenceHandler(clock)),
                 new SimpleMeterRegistry(),
                 clock);
         executor.start();

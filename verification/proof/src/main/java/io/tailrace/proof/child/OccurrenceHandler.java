@@ -1,16 +1,17 @@
 package io.tailrace.proof.child;
 
-import java.time.Clock;
+import io.tailrace.contract.schedule.Occurrence;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
-import java.time.Instant;
-import io.tailrace.contract.schedule.Occurrence;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import java.sql.SQLException;
-import java.util.Set;
-import io.tailrace.embedded.harness.SqlRunner;
+import java.time.Clock;
+import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.Set;
+
 /** Handles the commands of the crash test's schedules: each run records its occurrence. Thread-safe. */
 public final class OccurrenceHandler implements CommandHandler {
 
@@ -40,8 +41,12 @@ public final class OccurrenceHandler implements CommandHandler {
     @Override
     public Result handle(CommandContext command) throws SQLException, PayloadUnreadable {
         Occurrence occurrence = command.occurrence().orElseThrow();
-        SqlRunner.execute(command.connection(), "INSERT INTO proof_occurrence VALUES (?, ?, ?)",
-                command.id(), occurrence.schedule(), occurrence.dueAt().atOffset(ZoneOffset.UTC));
+        SqlRunner.execute(
+                command.connection(),
+                "INSERT INTO proof_occurrence VALUES (?, ?, ?)",
+                command.id(),
+                occurrence.schedule(),
+                occurrence.dueAt().atOffset(ZoneOffset.UTC));
         Instant until = Instant.ofEpochSecond(command.payloadAs(Long.class));
         return clock.instant().isBefore(until) ? Result.snooze(until) : Result.success();
     }

@@ -1,8 +1,8 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.proof.child.OccurrenceHandler;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.proof.child.HandlerScript;
+import io.tailrace.proof.child.OccurrenceHandler;
 import io.tailrace.proof.load.RowId;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -59,7 +59,8 @@ record CommandTablesSnapshot(List<Command> commands, List<Effect> effects, Map<D
     record Deferral(String id, String kind) {}
 
     static CommandTablesSnapshot read(SqlRunner sql) throws SQLException {
-        List<Command> commands = sql.list("""
+        List<Command> commands =
+                sql.list("""
                 SELECT id, ordering_key, status, trunc(extract(epoch FROM run_at) * 1000000)::bigint,
                        run_at > now() + interval '1 hour', attempts,
                        (payload->>'snooze')::int, (payload->>'unavailable')::int, (payload->>'fail')::int, payload->>'end'

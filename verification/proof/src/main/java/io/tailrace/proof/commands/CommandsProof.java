@@ -99,7 +99,7 @@ public final class CommandsProof {
             requireNoFailure();
         });
         AtomicLong rolledBack = CommandsWorkload.start(writers);
-SchedulesWorkload schedules = SchedulesWorkload.start(testbed);
+        SchedulesWorkload schedules = SchedulesWorkload.start(testbed);
         for (int i = 1; i <= settings.kills(); i++) {
             ExecutorFaults.Point point = faults.injectNext();
             kills.add(point);
@@ -121,7 +121,7 @@ SchedulesWorkload schedules = SchedulesWorkload.start(testbed);
         }
         writers.finish();
         testbed.log("Kills finished; waiting for pending commands");
-schedules.finish(this::supervise);
+        schedules.finish(this::supervise);
         awaitDone();
         awaitDeadLetters();
         testbed.sql.execute(ScriptedHandler.REPAIR_SQL);
@@ -144,7 +144,7 @@ schedules.finish(this::supervise);
                 new CommandsChecker.Coverage(
                         rolledBack.get(), waitedForBroker, waitedForDatabase, splits, replays.unfinished()));
         addSharedCoverage(verdict, faults);
-schedules.addChecks(verdict);
+        schedules.addChecks(verdict);
         verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());
         if (!longOutage.isZero()) {
             outage.addCoverage(verdict);

@@ -1,11 +1,11 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.proof.child.OccurrenceHandler;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.ExecutorChildSettings;
 import io.tailrace.proof.child.HandlerScript;
+import io.tailrace.proof.child.OccurrenceHandler;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
 import java.io.IOException;
@@ -106,7 +106,8 @@ final class LongOutage {
     }
 
     private long count(String condition) throws SQLException {
-        return testbed.sql.number("SELECT count(*) FROM tailrace.internal_command WHERE " + condition + " AND " + OccurrenceHandler.OTHER_COMMANDS);
+        return testbed.sql.number("SELECT count(*) FROM tailrace.internal_command WHERE " + condition + " AND "
+                + OccurrenceHandler.OTHER_COMMANDS);
     }
 
     void addCoverage(ProofResult verdict) {

@@ -1,14 +1,15 @@
 package io.tailrace.proof.commands;
 
-import java.util.Comparator;
-import io.tailrace.proof.load.EnumCounts;
-import java.util.HashSet;
-import java.time.Instant;
-import java.util.List;
 import io.tailrace.proof.ProofResult;
+import io.tailrace.proof.delivery.ViolationExamples;
+import io.tailrace.proof.load.EnumCounts;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import io.tailrace.proof.delivery.ViolationExamples;
+
 /**
  * Checks that each occurrence of a schedule took effect exactly once, not early, and without a forbidden overlap. It
  * computes the due times itself, so that it shares no code with the executor. Performs no I/O.
@@ -25,7 +26,13 @@ final class SchedulesChecker {
     /** A committed run, with the database's times. */
     record Run(String schedule, Instant dueAt, Instant insertedAt, Instant ranAt) {}
 
-    private enum Violation { MISSING, DUPLICATED, UNEXPECTED, EARLY, OVERLAPPING }
+    private enum Violation {
+        MISSING,
+        DUPLICATED,
+        UNEXPECTED,
+        EARLY,
+        OVERLAPPING
+    }
 
     private final EnumCounts<Violation> violations = new EnumCounts<>(Violation.class);
     private final ViolationExamples examples = new ViolationExamples();
@@ -35,7 +42,10 @@ final class SchedulesChecker {
     SchedulesChecker(List<Expected> schedules, List<Run> runs) {
         total = runs.size();
         for (Expected schedule : schedules) {
-            List<Run> own = runs.stream().filter(run -> run.schedule().equals(schedule.name())).sorted(Comparator.comparing(Run::dueAt)).toList();
+            List<Run> own = runs.stream()
+                    .filter(run -> run.schedule().equals(schedule.name()))
+                    .sorted(Comparator.comparing(Run::dueAt))
+                    .toList();
             checkTimes(schedule, own);
             if (schedule.waits()) {
                 checkOverlap(schedule, own);
@@ -47,7 +57,8 @@ final class SchedulesChecker {
         verdict.expectNonZero("occurrences", total, "No schedule ran, so schedules are untested.");
         violations.byKey().forEach((kind, count) -> verdict.addViolations(kind + "Occurrences", count));
         verdict.addExamples(examples.all());
-        verdict.expectNonZero("occurrencesThatWaited", waited, "No occurrence waited for an earlier one, so overlap is untested.");
+        verdict.expectNonZero(
+                "occurrencesThatWaited", waited, "No occurrence waited for an earlier one, so overlap is untested.");
     }
 
     private void checkTimes(Expected schedule, List<Run> runs) {

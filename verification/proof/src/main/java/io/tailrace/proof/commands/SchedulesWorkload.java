@@ -1,14 +1,15 @@
 package io.tailrace.proof.commands;
 
-import java.time.Instant;
-import java.util.List;
-import io.tailrace.proof.child.OccurrenceHandler;
-import java.time.OffsetDateTime;
+import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.ProofResult;
+import io.tailrace.proof.Testbed;
+import io.tailrace.proof.child.OccurrenceHandler;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import io.tailrace.proof.Testbed;
-import io.tailrace.embedded.harness.Wait;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.List;
+
 /** Twenty schedules that run through all kills and outages of the crash test, and must make up every missed time. */
 final class SchedulesWorkload {
 
@@ -44,19 +45,24 @@ final class SchedulesWorkload {
                 FROM tailrace.schedule JOIN proof_schedule p USING (name)
                 WHERE next_at IS NULL OR next_at <= owed_until""", supervise);
         testbed.sql.execute("SELECT tailrace.pause_schedule(name, 'proof', 'counting') FROM proof_schedule");
-        awaitZero("SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING' AND command_name = '%s'".formatted(OccurrenceHandler.COMMAND), supervise);
+        awaitZero(
+                "SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING' AND command_name = '%s'"
+                        .formatted(OccurrenceHandler.COMMAND),
+                supervise);
     }
 
     void addChecks(ProofResult verdict) throws SQLException {
-        List<SchedulesChecker.Expected> schedules = testbed.sql.list("""
+        List<SchedulesChecker.Expected> schedules = testbed.sql.list(
+                """
                 SELECT name, extract(epoch FROM every)::bigint, starts_with(name, 'wait'), p.counted_from,
                        greatest(owed_until, last_due_at)
                 FROM tailrace.schedule JOIN proof_schedule p USING (name)""",
-                row -> new SchedulesChecker.Expected(row.getString(1), row.getLong(2), row.getBoolean(3), time(row, 4), time(row, 5)));
-        List<SchedulesChecker.Run> runs = testbed.sql.list("""
+                row -> new SchedulesChecker.Expected(
+                        row.getString(1), row.getLong(2), row.getBoolean(3), time(row, 4), time(row, 5)));
+        List<SchedulesChecker.Run> runs = testbed.sql.list(
+                """
                 SELECT o.schedule, o.due_at, c.created_at, o.at
-                FROM proof_occurrence o JOIN tailrace.internal_command c ON c.id = o.command_id""",
-                row -> new SchedulesChecker.Run(row.getString(1), time(row, 2), time(row, 3), time(row, 4)));
+                FROM proof_occurrence o JOIN tailrace.internal_command c ON c.id = o.command_id""", row -> new SchedulesChecker.Run(row.getString(1), time(row, 2), time(row, 3), time(row, 4)));
         new SchedulesChecker(schedules, runs).addChecks(verdict);
     }
 

@@ -1,6 +1,5 @@
 package io.tailrace.spring.test;
 
-import java.util.LinkedHashMap;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
@@ -10,6 +9,7 @@ import java.time.Clock;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
@@ -44,8 +44,9 @@ class TailraceTestAutoConfiguration {
                 .session(session)
                 .handlers(handlers)
                 .origin(origin);
-        config.ifAvailable(
-                given -> builder.tables(given.sources().get(0).tables()).executor(given.executor()).schedules(given.schedules()));
+        config.ifAvailable(given -> builder.tables(given.sources().get(0).tables())
+                .executor(given.executor())
+                .schedules(given.schedules()));
         return builder.build();
     }
 
@@ -90,23 +91,23 @@ class TailraceTestAutoConfiguration {
                 root.put("source", source);
                 root.put("kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
                 root.remove("outbox");
-if (root.get("schedules") instanceof Map<?, ?> schedules) {
-root.put("schedules", withoutSources(schedules));
-}
+                if (root.get("schedules") instanceof Map<?, ?> schedules) {
+                    root.put("schedules", withoutSources(schedules));
+                }
             };
         }
 
-/** The test's database replaces the sources that schedules name. */
-private static Map<Object, Object> withoutSources(Map<?, ?> schedules) {
-Map<Object, Object> all = new LinkedHashMap<>(schedules);
-schedules.forEach((name, schedule) -> {
-if (schedule instanceof Map<?, ?> keys) {
-Map<Object, Object> kept = new LinkedHashMap<>(keys);
-kept.remove("source");
-all.put(name, kept);
-}
-});
-return all;
-}
+        /** The test's database replaces the sources that schedules name. */
+        private static Map<Object, Object> withoutSources(Map<?, ?> schedules) {
+            Map<Object, Object> all = new LinkedHashMap<>(schedules);
+            schedules.forEach((name, schedule) -> {
+                if (schedule instanceof Map<?, ?> keys) {
+                    Map<Object, Object> kept = new LinkedHashMap<>(keys);
+                    kept.remove("source");
+                    all.put(name, kept);
+                }
+            });
+            return all;
+        }
     }
 }
