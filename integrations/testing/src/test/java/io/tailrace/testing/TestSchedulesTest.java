@@ -58,7 +58,7 @@ class TestSchedulesTest {
         try (Connection connection = open(stack)) {
             TailraceTesting testing = testing(connection, HOURLY.missed(Schedule.Missed.ALL));
             testing.startSchedules();
-            result = Result.snooze(hour(3));
+            result = Result.snooze(hour(2).plus(Duration.ofMinutes(30)));
             drainAt(testing, 1);
             drainAt(testing, 2).none();
             result = Result.rejected("no data");

@@ -86,7 +86,7 @@ public final class ScheduleText {
         /** Returns the result as a sentence, with the fix if the action was refused. */
         public String describe(String name, ScheduleAdmin.Change change) {
             String result = switch (change) {
-                case OK -> "is " + done;
+                case OK -> this == RUN_NOW ? "runs once now" : "is " + done;
                 case UNCHANGED -> unchanged;
                 case NOT_FOUND -> "does not exist";
                 case PENDING ->
