@@ -1,5 +1,6 @@
 package io.tailrace.executor.schedule;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.SafeText;
@@ -59,6 +60,9 @@ public final class ScheduleKeeper implements AutoCloseable {
 
     /** Bounds the payloads in memory, and the age of a snapshot. */
     private static final int BATCH_SIZE = 100;
+
+    private static final String READ_ONLY = "25006";
+    private static final String LOCKED = "55P03";
 
     private final SourceConfig source;
     private final List<Schedule> declared;
@@ -130,6 +134,10 @@ public final class ScheduleKeeper implements AutoCloseable {
             return pause;
         } catch (SQLException e) {
             reachableSinceNanos = nanoTime.getAsLong();
+            if (READ_ONLY.equals(e.getSQLState()) && pool instanceof HikariDataSource hikari) {
+                // Only a new session reaches the new primary. Workers may not notice, because no command is inserted.
+                hikari.getHikariPoolMXBean().softEvictConnections();
+            }
             return reportFailure(e);
         }
     }
@@ -173,7 +181,10 @@ public final class ScheduleKeeper implements AutoCloseable {
         try {
             adoption = table.adopt(schedule, standing(schedule));
         } catch (SQLException e) {
-            reportOrThrow(table, schedule.name(), e);
+            // Another keeper's slow commit can outlast the short wait for the lock. The next review confirms again.
+            if (!LOCKED.equals(e.getSQLState()) || !adoptions.containsKey(schedule.name())) {
+                reportOrThrow(table, schedule.name(), e);
+            }
             return;
         }
         Adoption before = adoptions.put(schedule.name(), adoption);
@@ -239,7 +250,7 @@ public final class ScheduleKeeper implements AutoCloseable {
                         "Schedule {} is invalid, and inserts no commands until it is declared correctly: source={} {}",
                         row.definition().name(),
                         source.name(),
-                        e.getMessage());
+                        SafeText.singleLine(String.valueOf(e.getMessage())));
             }
             return true;
         }

@@ -2,11 +2,15 @@ package io.tailrace.executor.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.schedule.SchedulePlan;
 import io.tailrace.executor.claim.ScheduleTable;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import java.sql.Connection;
 import java.time.Instant;
@@ -24,11 +28,11 @@ class ScheduleKeeperTest extends KeeperFixture {
         assertThat(years()).isEmpty();
         makeDue();
         keeper.poll();
-        String version = select("xmin FROM tailrace.schedule");
+        String version = select("xmin FROM tailrace.recurring_command");
         keeper.poll();
         assertThat(years()).containsExactly(2001);
         assertThat(listed("state")).isEqualTo("WAITING");
-        assertThat(select("xmin FROM tailrace.schedule")).isEqualTo(version);
+        assertThat(select("xmin FROM tailrace.recurring_command")).isEqualTo(version);
 
         setStatus("PENDING", "DEAD");
         keeper.poll();
@@ -125,6 +129,34 @@ class ScheduleKeeperTest extends KeeperFixture {
     }
 
     @Test
+    void limitsTheWaitForACommitThatIsSentSeparately() throws Exception {
+        String limit = "current_setting('idle_in_transaction_session_timeout')";
+        connection.setAutoCommit(false);
+        new ScheduleTable(connection, TableNames.DEFAULT).adopt(REPORT, ScheduleTable.Standing.STARTING);
+        assertThat(select(limit)).isEqualTo("10s");
+        connection.commit();
+        assertThat(select(limit)).isEqualTo("0");
+    }
+
+    @Test
+    void replacesAReadOnlySession() throws Exception {
+        CLIENT.declare(connection, REPORT);
+        makeDue();
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setDataSource(Sessions.of(source, SessionPurpose.WORKER).dataSource());
+            pool.setMaximumPoolSize(1);
+            try (Connection session = pool.getConnection()) {
+                Sql.run(session, "SET default_transaction_read_only = on");
+            }
+            ScheduleKeeper keeper = new ScheduleKeeper(source, List.of(), pool, registry, () -> 0);
+            keeper.poll();
+            assertThat(years()).isEmpty();
+            keeper.poll();
+        }
+        assertThat(years()).containsExactly(2003);
+    }
+
+    @Test
     void invalidScheduleKeepsItsCursorForAKeeperThatCanReadIt() throws Exception {
         select("tailrace.declare_schedule('report', 'a', '0 0 0 1 1 ? 2001', zone => 'Europe/Unknown')");
         makeDue();
@@ -132,7 +164,7 @@ class ScheduleKeeperTest extends KeeperFixture {
         assertThat(listed("state || problem")).contains("INVALID", "Europe/Unknown");
         assertThat(gauge("invalid")).isOne();
 
-        stack.execute("UPDATE tailrace.schedule SET zone = 'UTC'");
+        stack.execute("UPDATE tailrace.recurring_command SET zone = 'UTC'");
         pollAfter(10, keeper);
         assertThat(years()).containsExactly(2001);
         assertThat(gauge("invalid")).isZero();
@@ -151,13 +183,14 @@ class ScheduleKeeperTest extends KeeperFixture {
             keeper.poll();
         }
         assertThat(years()).hasSize(120);
-        assertThat(select("count(*) FROM tailrace.schedule_occurrence")).isEqualTo("100");
+        assertThat(select("count(*) FROM tailrace.recurring_occurrence")).isEqualTo("100");
     }
 
     @Test
     void recoversFromAClockThatWasFarAhead() throws Exception {
         ScheduleKeeper keeper = keeper(REPORT);
-        select("tailrace.advance_schedule(name, revision, ARRAY[next_at], 'infinity', false) FROM tailrace.schedule");
+        select(
+                "tailrace.advance_schedule(name, revision, ARRAY[next_at], 'infinity', false) FROM tailrace.recurring_command");
 
         pollAfter(10, keeper);
         keeper.poll();
