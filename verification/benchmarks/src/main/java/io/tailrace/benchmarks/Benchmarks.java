@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
             RouteBenchmark.class,
             LatencyBenchmark.class,
             CommandsBenchmark.class,
+            NoisyBenchmark.class,
             GrowthBenchmark.class,
             ConsoleBenchmark.class,
             ProfileCommand.class

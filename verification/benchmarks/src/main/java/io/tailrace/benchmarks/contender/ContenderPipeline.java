@@ -29,6 +29,7 @@ interface ContenderPipeline extends AutoCloseable {
     /**
      * Creates a contender's pipeline for a database.
      *
+     * @param noise present in the noisy-neighbour benchmark
      * @param settings overrides of the peer's or Tailrace's defaults
      */
     static ContenderPipeline of(
@@ -36,6 +37,7 @@ interface ContenderPipeline extends AutoCloseable {
             ServerAddresses servers,
             BenchmarkDatabase database,
             Optional<Path> arrivals,
+            Optional<Noise> noise,
             Map<String, String> settings) {
         String mode = contender == Contender.TAILRACE_MESSAGE ? "message" : "table";
         Supplier<TailracePipeline> tailrace = () -> new TailracePipeline(servers, database, mode, settings);
@@ -46,13 +48,14 @@ interface ContenderPipeline extends AutoCloseable {
             case LIMIT_TWO_HOPS ->
                 new Chained(tailrace.get().withEngine(), new CopyPipeline(servers, database, Duration.ZERO));
             case PEER_EVENTROUTER -> new EventRouterPipeline(servers, database, settings);
-            case PEER_DB_SCHEDULER -> new DbSchedulerPipeline(servers.jdbcUrl(database), PollerSettings.of(settings));
+            case PEER_DB_SCHEDULER ->
+                new DbSchedulerPipeline(servers.jdbcUrl(database), PollerSettings.of(settings), noise);
             case PEER_SKIP_LOCKED -> new SkipLockedPipeline(servers.jdbcUrl(database), PollerSettings.of(settings));
             case TAILRACE_TABLE, TAILRACE_MESSAGE -> tailrace.get().withEngine();
             case TAILRACE_ROUTER -> tailrace.get().withRouter();
             case TAILRACE_ROUTER_UNAUDITED -> tailrace.get().withoutAudit().withRouter();
             case TAILRACE_WHOLE -> tailrace.get().withEngine().withRouter();
-            case TAILRACE_COMMANDS -> tailrace.get().withEngine().withRouter().withExecutor(false);
+            case TAILRACE_COMMANDS -> tailrace.get().withEngine().withRouter().withExecutor(false, noise);
             case TAILRACE_COMMANDS_SHARED ->
                 tailrace.get().withEngine().withRouter().withExecutor(true);
         };

@@ -59,6 +59,9 @@ public final class ContenderProcess implements Callable<Integer> {
     @Option(names = "--arrivals", description = "file in which a read-only contender records arrival times")
     private @Nullable Path arrivals;
 
+    @Option(names = "--receiver-port", description = "port of the receiver that hangs; adds the noisy handlers")
+    private @Nullable Integer receiverPort;
+
     @Option(names = "--set", description = "overrides a setting of the contender")
     private Map<String, String> settings = new HashMap<>();
 
@@ -76,20 +79,25 @@ public final class ContenderProcess implements Callable<Integer> {
         Contender selected = Contender.of(contender);
         ServerAddresses servers = new ServerAddresses(postgresPort, kafka);
         HeapMonitor heap = new HeapMonitor();
-        try (ContenderPipeline warm =
-                ContenderPipeline.of(selected, servers, BenchmarkDatabase.WARM_UP, Optional.empty(), settings)) {
+        try (ContenderPipeline warm = ContenderPipeline.of(
+                selected, servers, BenchmarkDatabase.WARM_UP, Optional.empty(), Optional.empty(), settings)) {
             var unused = new DrainMeter(warm, heap, postmaster).run(warmRows);
         }
+        Optional<Noise> noise = Optional.ofNullable(receiverPort).map(Noise::new);
         System.gc();
         try (ContenderPipeline pipeline = ContenderPipeline.of(
-                selected, servers, BenchmarkDatabase.MEASURED, Optional.ofNullable(arrivals), settings)) {
+                selected, servers, BenchmarkDatabase.MEASURED, Optional.ofNullable(arrivals), noise, settings)) {
             if (rows > 0) {
                 report(RESULT
                         + new DrainMeter(pipeline, heap, postmaster).run(rows).json());
             } else {
                 pipeline.start();
                 report(FOLLOWING);
-                report(RESULT + measureUntilStop(pipeline, heap).json());
+                try {
+                    report(RESULT + measureUntilStop(pipeline, heap).json());
+                } finally {
+                    noise.ifPresent(Noise::end);
+                }
             }
         }
         return 0;

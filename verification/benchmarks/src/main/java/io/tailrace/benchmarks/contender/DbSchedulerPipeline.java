@@ -5,6 +5,7 @@ import com.github.kagkarlsson.scheduler.SchedulerName;
 import com.github.kagkarlsson.scheduler.logging.LogLevel;
 import com.github.kagkarlsson.scheduler.serializer.Serializer;
 import com.github.kagkarlsson.scheduler.task.FailureHandler;
+import com.github.kagkarlsson.scheduler.task.Task;
 import com.github.kagkarlsson.scheduler.task.TaskInstance;
 import com.github.kagkarlsson.scheduler.task.helper.OneTimeTask;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
@@ -13,7 +14,11 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * Runs commands as one-time tasks of db-scheduler, with the lock-and-fetch polling that its guide recommends for
@@ -29,16 +34,19 @@ final class DbSchedulerPipeline implements ContenderPipeline {
     private final HikariDataSource pool;
     private final Scheduler scheduler;
 
-    DbSchedulerPipeline(String jdbcUrl, PollerSettings settings) {
+    DbSchedulerPipeline(String jdbcUrl, PollerSettings settings, Optional<Noise> noise) {
         HikariConfig connections = new HikariConfig();
         connections.setJdbcUrl(jdbcUrl);
         // Extra connections for polling and heartbeats.
         connections.setMaximumPoolSize(settings.threads() + 4);
         this.pool = new HikariDataSource(connections);
-        OneTimeTask<byte[]> reminder = Tasks.oneTime(CommandWork.NAME, byte[].class)
-                .onFailure(new FailureHandler.OnFailureRetryLater<>(RETRY_DELAY))
-                .execute((instance, context) -> run(instance));
-        this.scheduler = Scheduler.create(pool, reminder)
+        List<Task<?>> tasks = new ArrayList<>();
+        tasks.add(task(CommandWork.NAME, instance -> run(instance, noise)));
+        noise.ifPresent(noisy -> {
+            tasks.add(task(Noise.HANGING, instance -> noisy.hang()));
+            tasks.add(task(Noise.WEBHOOK, instance -> noisy.post(instance.getData())));
+        });
+        this.scheduler = Scheduler.create(pool, tasks)
                 .schedulerName(new SchedulerName.Fixed("bench"))
                 .threads(settings.threads())
                 .pollingInterval(settings.pollInterval())
@@ -65,9 +73,16 @@ final class DbSchedulerPipeline implements ContenderPipeline {
         }
     }
 
-    private void run(TaskInstance<byte[]> instance) {
+    private static OneTimeTask<byte[]> task(String name, Consumer<TaskInstance<byte[]>> body) {
+        return Tasks.oneTime(name, byte[].class)
+                .onFailure(new FailureHandler.OnFailureRetryLater<>(RETRY_DELAY))
+                .execute((instance, context) -> body.accept(instance));
+    }
+
+    private void run(TaskInstance<byte[]> instance, Optional<Noise> noise) {
         // The instance is named key/number.
         String key = instance.getId().substring(0, instance.getId().lastIndexOf('/'));
+        noise.ifPresent(noisy -> noisy.delayIfSlow(key));
         try (Connection connection = pool.getConnection()) {
             work.run(connection, instance.getData(), key);
         } catch (SQLException e) {

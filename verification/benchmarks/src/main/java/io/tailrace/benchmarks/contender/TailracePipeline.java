@@ -24,6 +24,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -73,9 +74,19 @@ public final class TailracePipeline implements ContenderPipeline {
     }
 
     public TailracePipeline withExecutor(boolean sharesTransaction) {
-        Handlers handlers = Handlers.of(new ReminderHandler(new CommandWork(), sharesTransaction));
+        return withExecutor(sharesTransaction, Optional.empty());
+    }
+
+    TailracePipeline withExecutor(boolean sharesTransaction, Optional<Noise> noise) {
+        Handlers.Builder handlers =
+                Handlers.builder().add(new ReminderHandler(new CommandWork(), sharesTransaction, noise));
+        noise.ifPresent(noisy -> {
+            handlers.add(new HangingHandler(noisy));
+            String webhook = "executor.webhooks." + Noise.WEBHOOK;
+            file.set(webhook + ".url", noisy.receiver().toString()).set(webhook + ".allow-private", "true");
+        });
         SimpleMeterRegistry registry = newRegistry();
-        parts.add(new CommandExecutor(config(), handlers, registry, Clock.systemUTC()));
+        parts.add(new CommandExecutor(config(), handlers.build(), registry, Clock.systemUTC()));
         delivered = () -> count(registry.find("tailrace.executor.processed")
                 .tag("outcome", "completed")
                 .counter());
@@ -127,7 +138,22 @@ public final class TailracePipeline implements ContenderPipeline {
         return ConfigReader.readOrThrow(file.root());
     }
 
-    private record ReminderHandler(CommandWork work, boolean sharesTransaction) implements CommandHandler {
+    private record HangingHandler(Noise noise) implements CommandHandler {
+
+        @Override
+        public Set<String> names() {
+            return Set.of(Noise.HANGING);
+        }
+
+        @Override
+        public Result handle(CommandContext command) {
+            noise.hang();
+            return Result.success();
+        }
+    }
+
+    private record ReminderHandler(CommandWork work, boolean sharesTransaction, Optional<Noise> noise)
+            implements CommandHandler {
 
         @Override
         public Set<String> names() {
@@ -137,7 +163,9 @@ public final class TailracePipeline implements ContenderPipeline {
         @Override
         public Result handle(CommandContext command) throws SQLException {
             byte[] payload = command.payload().orElseThrow().array();
-            work.run(command.connection(), payload, command.orderingKey().orElse(""));
+            String key = command.orderingKey().orElse("");
+            noise.ifPresent(noisy -> noisy.delayIfSlow(key));
+            work.run(command.connection(), payload, key);
             return Result.success();
         }
     }

@@ -51,7 +51,8 @@ final class ArrivalTimes {
                 while (threads.isRunning()) {
                     var records = scan.poll();
                     long now = ResourceUsage.nowMicros();
-                    records.forEach(row -> add(RowNumber.find(row.value()), now));
+                    records.forEach(
+                            row -> add(row.value() == null ? RowNumber.NONE : RowNumber.find(row.value()), now));
                 }
             }
         });

@@ -61,8 +61,12 @@ final class CommandSql {
 
     private CommandSql() {}
 
-    /** SQL expressions over {@code n} for a command's key, and for whether its first run fails. */
-    record CommandMix(String key, String fails) {
+    /** SQL expressions over {@code n} for a command's name, tenant and key, and for whether its first run fails. */
+    record CommandMix(String name, String tenant, String key, String fails) {
+
+        CommandMix(String key, String fails) {
+            this(NAME, "NULL", key, fails);
+        }
 
         /** Commands that are spread over this many keys and never fail. */
         static CommandMix ofKeys(int keys) {
@@ -75,7 +79,16 @@ final class CommandSql {
         }
 
         CommandMix failing(String condition) {
-            return new CommandMix(key, condition);
+            return new CommandMix(name, tenant, key, condition);
+        }
+
+        CommandMix named(String text) {
+            return new CommandMix("'" + text + "'", tenant, key, fails);
+        }
+
+        /** Only Tailrace stores the tenant. */
+        CommandMix ofTenant(String text) {
+            return new CommandMix(name, "'" + text + "'", key, fails);
         }
     }
 
@@ -88,15 +101,15 @@ final class CommandSql {
         return switch (contender) {
             case PEER_DB_SCHEDULER ->
                 "INSERT INTO scheduled_tasks (task_name, task_instance, task_data, execution_time, picked, version) SELECT %s,"
-                                .formatted(NAME)
+                                .formatted(mix.name())
                         + " %s || '/' || n, convert_to(%s, 'UTF8'), clock_timestamp(), false, 1 FROM %s"
                                 .formatted(key, payload, numbers);
             case PEER_SKIP_LOCKED ->
                 "INSERT INTO job (key, payload, run_at) SELECT %s, (%s)::json, clock_timestamp() FROM %s"
                         .formatted(key, payload, numbers);
             case TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED ->
-                "INSERT INTO %s (command_name, ordering_key, payload) SELECT %s, %s, (%s)::json FROM %s"
-                        .formatted(COMMANDS, NAME, key, payload, numbers);
+                "INSERT INTO %s (command_name, tenant_id, ordering_key, payload) SELECT %s, %s, %s, (%s)::json FROM %s"
+                        .formatted(COMMANDS, mix.name(), mix.tenant(), key, payload, numbers);
             default ->
                 throw new IllegalArgumentException(contender.text() + " cannot be measured by the commands benchmark");
         };

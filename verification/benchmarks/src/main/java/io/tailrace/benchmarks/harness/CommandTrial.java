@@ -25,7 +25,7 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
     private static final int PROBE_COMMANDS = 100;
 
     private static final int FIRST_BURST_NUMBER = 1_000;
-    private static final int FIRST_PACED_NUMBER = 1_000_000;
+    static final int FIRST_PACED_NUMBER = 1_000_000;
     private static final int PER_TRANSACTION = 100;
     private static final int WARM_KEYS = 1_000;
 
@@ -188,7 +188,7 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
                 effects.countOutOfOrder(FIRST_BURST_NUMBER, FIRST_BURST_NUMBER + commands));
     }
 
-    private PacedWriter writer(SqlRunner sql, int perSecond, long seconds, CommandMix mix) {
+    PacedWriter writer(SqlRunner sql, int perSecond, long seconds, CommandMix mix) {
         String numbers = "generate_series(?::bigint + %1$d, ?::bigint + %1$d) n".formatted(FIRST_PACED_NUMBER);
         return new PacedWriter(
                 sql,
@@ -198,7 +198,8 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
                 Math.toIntExact(seconds * perSecond));
     }
 
-    private Outcome run(List<String> extra, Body body) throws Exception {
+    /** Starts the contender with its warm-up backlog and an empty measured database. */
+    ContenderJvm start(List<String> extra) throws Exception {
         BenchmarkPostgres postgres = environment.postgres(contender);
         postgres.warmUp().clearBacklog();
         postgres.warmUp()
@@ -206,7 +207,12 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
                 .execute(CommandSql.fill(contender, 0, warmRows, PER_TRANSACTION, CommandMix.ofKeys(WARM_KEYS)));
         postgres.measured().clearBacklog();
         environment.reset(contender);
-        try (ContenderJvm jvm = environment.start(contender, Optional.of(recording), extra);
+        return environment.start(contender, Optional.of(recording), extra);
+    }
+
+    private Outcome run(List<String> extra, Body body) throws Exception {
+        BenchmarkPostgres postgres = environment.postgres(contender);
+        try (ContenderJvm jvm = start(extra);
                 EffectTable effects = new EffectTable(postgres.measured().sql().connect())) {
             jvm.await(ContenderProcess.FOLLOWING);
             postgres.measured()

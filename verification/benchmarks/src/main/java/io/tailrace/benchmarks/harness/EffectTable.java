@@ -27,6 +27,12 @@ record EffectTable(Connection connection) implements AutoCloseable {
         }
     }
 
+    /** Counts the commands that had run at a time, given in microseconds since the epoch. */
+    long countUntil(int from, int to, long micros) throws SQLException {
+        return number("SELECT count(DISTINCT number)" + range(from, to)
+                + " AND (EXTRACT(epoch FROM written_at) * 1000000)::bigint <= " + micros);
+    }
+
     int countDuplicates() throws SQLException {
         return (int) number("SELECT count(*) - count(DISTINCT number) FROM effect WHERE number >= 0");
     }

@@ -1,0 +1,204 @@
+package io.tailrace.benchmarks.harness;
+
+import static io.tailrace.benchmarks.contender.ResourceUsage.nowMicros;
+import static io.tailrace.benchmarks.harness.CommandTrial.FIRST_PACED_NUMBER;
+
+import io.tailrace.benchmarks.contender.BenchmarkDatabase;
+import io.tailrace.benchmarks.contender.Contender;
+import io.tailrace.benchmarks.contender.ContenderProcess;
+import io.tailrace.benchmarks.contender.Noise;
+import io.tailrace.benchmarks.harness.CommandSql.CommandMix;
+import io.tailrace.embedded.harness.BackgroundThreads;
+import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.embedded.harness.Wait;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** Measures the latency of a steady stream of innocent commands, first alone and then beside noisy ones. Single use. */
+public final class NoisyTrial {
+
+    // The backlog's numbers start at 0, and the innocents' at FIRST_PACED_NUMBER.
+    private static final int PROBE_NUMBER = 900_000;
+    private static final int FIRST_HANGING_NUMBER = 901_000;
+    private static final int FIRST_SLOW_NUMBER = 905_000;
+
+    private static final int ONSET_SECONDS = 10;
+
+    /** The wait for the last innocent commands. It exceeds the goal, so one that has not run never counts as punctual. */
+    private static final Duration GRACE = Duration.ofSeconds(5);
+
+    private static final String INNOCENT_TENANT = "small";
+    private static final CommandMix INNOCENT = new CommandMix("'order-' || n", "false").ofTenant(INNOCENT_TENANT);
+
+    /** The spans of a trial. An innocent command belongs to the one in which it was committed. */
+    public enum Phase {
+        QUIET,
+        /** The hanging names and the slow keys have begun. They go on until the end. */
+        ONSET,
+        /** From the backlog's insert until its last row has passed engine and router; for a peer, until the commit. */
+        PASSING,
+        /** The backlog waits for workers. Ends early if all of it has run. */
+        BACKLOG,
+        /** Everything after {@link #QUIET}. */
+        ALL_NOISE;
+
+        public String text() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    /** The load of a trial, as the benchmark's options describe it. */
+    public record Sizes(
+            int rowsPerSecond,
+            int leadInSeconds,
+            int seconds,
+            int hanging,
+            int slowKeys,
+            int backlog,
+            int perTransaction) {}
+
+    /**
+     * The result of one phase.
+     *
+     * @param notRun its innocent commands that had not run when the trial ended; with any, the latency is a lower bound
+     * @param backlogLeft the rows of the backlog that had not run when the phase ended
+     */
+    public record Window(double seconds, LatencySummary latency, int notRun, long backlogLeft) {}
+
+    /** How much of the noise a contender ran. */
+    public record NoiseRuns(int hanging, int webhooks, long slow) {}
+
+    /** The result of a trial. A phase in which no innocent command was committed is absent. */
+    public record Outcome(Map<Phase, Window> phases, NoiseRuns noise, int duplicated, double maxHeapMiB) {}
+
+    /** When each phase began and the last one ended, in microseconds since the epoch. */
+    private record Timeline(long quiet, long onset, long passing, long backlog, long end) {}
+
+    private final CommandTrial commands;
+    private final Contender contender;
+    private final Sizes sizes;
+    private final SqlRunner sql;
+
+    public NoisyTrial(CommandTrial commands, Sizes sizes) throws SQLException {
+        this.commands = commands;
+        this.contender = commands.contender();
+        this.sizes = sizes;
+        this.sql = commands.environment().postgres(contender).measured().sql();
+    }
+
+    public Outcome run() throws Exception {
+        try (SilentReceiver receiver = new SilentReceiver();
+                ContenderJvm jvm = commands.start(List.of("--receiver-port=" + receiver.port()));
+                EffectTable effects = new EffectTable(sql.connect())) {
+            jvm.await(ContenderProcess.FOLLOWING);
+            insert(PROBE_NUMBER, 1, INNOCENT);
+            effects.await(PROBE_NUMBER, PROBE_NUMBER + 1);
+            // Everything is read before the stop, which releases the hanging handlers.
+            Map<Phase, Window> phases = measure(effects);
+            NoiseRuns noise = new NoiseRuns(
+                    Collections.frequency(jvm.output(), Noise.HANGS),
+                    receiver.requests(),
+                    effects.countUntil(FIRST_SLOW_NUMBER, FIRST_PACED_NUMBER, nowMicros()));
+            int duplicated = effects.countDuplicates();
+            jvm.send(ContenderProcess.STOP + 0);
+            return new Outcome(phases, noise, duplicated, jvm.result().maxHeapMiB());
+        }
+    }
+
+    private Map<Phase, Window> measure(EffectTable effects) throws SQLException {
+        long maxSeconds = sizes.leadInSeconds() + 2 * (sizes.seconds() + EffectTable.TIMEOUT_SECONDS);
+        PacedWriter writer = commands.writer(sql, sizes.rowsPerSecond(), maxSeconds, INNOCENT);
+        writer.start();
+        Timeline timeline;
+        int rows;
+        try {
+            timeline = runPhases();
+        } finally {
+            rows = writer.stop();
+        }
+        Wait.millis(GRACE.toMillis());
+        long endMicros = nowMicros();
+        ArrivalTimes starts = new ArrivalTimes(rows);
+        effects.loadStartTimes(starts, FIRST_PACED_NUMBER, FIRST_PACED_NUMBER + rows);
+        return summarize(timeline, new InnocentTimes(rows, writer::commitMicros, starts, endMicros), effects);
+    }
+
+    private Timeline runPhases() throws SQLException {
+        try (BackgroundThreads threads = new BackgroundThreads()) {
+            ArrivalTimes routed = new ArrivalTimes(sizes.backlog());
+            if (contender.isTailrace()) {
+                routed.follow(
+                        commands.environment().topics().scan(BenchmarkDatabase.MEASURED.commandsTopic()), threads);
+            }
+            Wait.millis(1000L * sizes.leadInSeconds());
+            long quiet = nowMicros();
+            Wait.millis(1000L * sizes.seconds());
+            long onset = nowMicros();
+            insertHangingAndSlow();
+            Wait.millis(1000L * ONSET_SECONDS);
+            long passing = nowMicros();
+            CommandMix large = new CommandMix("'import-' || n", "false").ofTenant("large");
+            sql.execute(CommandSql.fill(contender, 0, sizes.backlog(), sizes.perTransaction(), large));
+            if (contender.isTailrace()) {
+                awaitRouted(routed, threads);
+            }
+            long backlog = nowMicros();
+            Wait.millis(1000L * sizes.seconds());
+            return new Timeline(quiet, onset, passing, backlog, nowMicros());
+        }
+    }
+
+    private void insertHangingAndSlow() throws SQLException {
+        for (String name : List.of(Noise.HANGING, Noise.WEBHOOK)) {
+            insert(FIRST_HANGING_NUMBER, sizes.hanging(), new CommandMix("'" + name + "-' || n", "false").named(name));
+        }
+        // At a second each, these outlast the trial.
+        int perKey = Math.toIntExact(ONSET_SECONDS + EffectTable.TIMEOUT_SECONDS + sizes.seconds());
+        CommandMix slow = new CommandMix("'" + Noise.SLOW_KEY + "' || n % " + sizes.slowKeys(), "false");
+        insert(FIRST_SLOW_NUMBER, perKey * sizes.slowKeys(), slow.ofTenant(INNOCENT_TENANT));
+    }
+
+    private void insert(int first, int count, CommandMix mix) throws SQLException {
+        if (count > 0) {
+            sql.execute(CommandSql.fill(contender, first, first + count, count, mix));
+        }
+    }
+
+    private void awaitRouted(ArrivalTimes routed, BackgroundThreads threads) {
+        boolean done = Wait.until(Duration.ofSeconds(EffectTable.TIMEOUT_SECONDS), 10, () -> {
+            threads.requireHealthy();
+            return routed.count() == sizes.backlog();
+        });
+        if (!done) {
+            throw new IllegalStateException("only %d of the backlog's %d commands passed the router before the timeout"
+                    .formatted(routed.count(), sizes.backlog()));
+        }
+    }
+
+    private Map<Phase, Window> summarize(Timeline at, InnocentTimes innocents, EffectTable effects)
+            throws SQLException {
+        // Commands that come after the backlog has run would improve its percentiles.
+        long backlogEnd = left(effects, at.end()) == 0 ? effects.lastMicros(0, sizes.backlog()) : at.end();
+        Map<Phase, Window> phases = new EnumMap<>(Phase.class);
+        for (Phase phase : Phase.values()) {
+            var window = switch (phase) {
+                case QUIET -> innocents.window(at.quiet(), at.onset(), 0);
+                case ONSET -> innocents.window(at.onset(), at.passing(), 0);
+                case PASSING -> innocents.window(at.passing(), at.backlog(), left(effects, at.backlog()));
+                case BACKLOG -> innocents.window(at.backlog(), backlogEnd, left(effects, backlogEnd));
+                case ALL_NOISE -> innocents.window(at.onset(), at.end(), left(effects, at.end()));
+            };
+            window.ifPresent(measured -> phases.put(phase, measured));
+        }
+        return phases;
+    }
+
+    private long left(EffectTable effects, long atMicros) throws SQLException {
+        return sizes.backlog() - effects.countUntil(0, sizes.backlog(), atMicros);
+    }
+}
