@@ -37,7 +37,7 @@ class SchedulesVerbsTest {
                 .path("id")
                 .asText();
         assertThat(run(1, "schedules run-now report")).contains("is pending");
-        stack.execute("UPDATE tailrace.schedule SET next_at = now()");
+        stack.execute("UPDATE tailrace.recurring_command SET next_at = now()");
         assertThat(run(0, "schedules show report")).contains("waiting", "commands cancel " + id);
         run(0, "schedules remove report");
         assertThat(run(1, "schedules show report")).contains("does not exist");
@@ -57,10 +57,10 @@ class SchedulesVerbsTest {
         assertThat(run(0, "schedules preview report --after 2027-01-01")).contains("2027-01-01T01:00:00Z");
         assertThat(run(0, "schedules preview undeployed --after 2027-01-01")).contains("2027-01-01T06:00:00Z");
 
-        stack.execute("UPDATE tailrace.schedule SET next_at = now() - interval '1 hour'");
+        stack.execute("UPDATE tailrace.recurring_command SET next_at = now() - interval '1 hour'");
         assertThat(run(0, "schedules show report")).contains("Check that an executor runs");
         stack.execute(
-                "UPDATE tailrace.schedule SET declared_by = 'executor', confirmed_at = now() + interval '1 hour'");
+                "UPDATE tailrace.recurring_command SET declared_by = 'executor', confirmed_at = now() + interval '1 hour'");
         assertThat(run(1, "schedules remove report")).contains("an executor declares it");
         stack.execute("SELECT tailrace.declare_schedule('never', 'a', cron => '0 0 30 2 *')");
         assertThat(run(1, "schedules preview never")).contains("is invalid");

@@ -98,7 +98,7 @@ class FlowPagesTest {
         stack.createTopic("operations", 1);
         stack.execute(
                 "SELECT tailrace.declare_schedule('report', 'mail', cron => '0 2 * * *', zone => 'Europe/Berlin', ordering_key => '<b>')",
-                "UPDATE tailrace.schedule SET next_at = '2999-01-01 01:00Z'");
+                "UPDATE tailrace.recurring_command SET next_at = '2999-01-01 01:00Z'");
         String name = "name=report";
         try (Console console = new Console(config, WRITABLE, Clock.systemUTC())) {
             shows(console, "schedules", "", "0 2 * * * (Europe/Berlin)", "2999-01-01 01:00:00 UTC");

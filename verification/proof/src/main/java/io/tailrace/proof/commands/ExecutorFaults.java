@@ -139,7 +139,7 @@ final class ExecutorFaults {
         }
     }
 
-    /** Must be the first fault: after a crash, a partition shares no transaction for its next 2,000 rows. */
+    /** Must be the first fault: after a crash, a partition shares no transaction for its backlog, nor for 10 s. */
     private Point killInSharedTransaction() throws SQLException {
         writers.allow(ROWS_PER_FAULT);
         String sharers = "SELECT executor FROM proof_effect GROUP BY executor, xid HAVING count(*) > 1";

@@ -24,7 +24,7 @@ final class SchedulesWorkload {
     /** A copy, so that an executor that wrongly moves {@code counted_from} cannot hide the times that it drops. */
     private static final String RECORD_START = """
             CREATE TABLE proof_schedule AS
-            SELECT name, counted_from, NULL::timestamptz AS owed_until FROM tailrace.schedule""";
+            SELECT name, counted_from, NULL::timestamptz AS owed_until FROM tailrace.recurring_command""";
 
     private final Testbed testbed;
 
@@ -42,7 +42,7 @@ final class SchedulesWorkload {
         testbed.sql.execute("UPDATE proof_schedule SET owed_until = now()");
         awaitZero("""
                 SELECT coalesce(sum(1 + extract(epoch FROM owed_until - coalesce(next_at, p.counted_from))), 0)::bigint
-                FROM tailrace.schedule JOIN proof_schedule p USING (name)
+                FROM tailrace.recurring_command JOIN proof_schedule p USING (name)
                 WHERE next_at IS NULL OR next_at <= owed_until""", supervise);
         testbed.sql.execute("SELECT tailrace.pause_schedule(name, 'proof', 'counting') FROM proof_schedule");
         awaitZero(
@@ -56,7 +56,7 @@ final class SchedulesWorkload {
                 """
                 SELECT name, extract(epoch FROM every)::bigint, starts_with(name, 'wait'), p.counted_from,
                        greatest(owed_until, last_due_at)
-                FROM tailrace.schedule JOIN proof_schedule p USING (name)""",
+                FROM tailrace.recurring_command JOIN proof_schedule p USING (name)""",
                 row -> new SchedulesChecker.Expected(
                         row.getString(1), row.getLong(2), row.getBoolean(3), time(row, 4), time(row, 5)));
         List<SchedulesChecker.Run> runs = testbed.sql.list(
