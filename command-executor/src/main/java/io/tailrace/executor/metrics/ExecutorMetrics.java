@@ -188,6 +188,15 @@ public final class ExecutorMetrics extends HandlerMetrics {
         count("attempts", used, "name", label(name));
     }
 
+    /** Counts that a limit has made the rows of a name and tenant wait in this executor. */
+    public void recordLimitWait(String limit) {
+        count("limited", 1, "limit", limit, "action", "waited");
+    }
+
+    public void recordParked(String limit) {
+        count("limited", 1, "limit", limit, "action", "parked");
+    }
+
     public void recordMissingHandler() {
         count("handler.missing", 1);
     }

@@ -99,6 +99,7 @@ class MetricNamesTest {
         metrics.recordBackoff(BackoffReason.BUSY);
         metrics.recordReply(RecordKind.DONE);
         metrics.recordFailedReply();
+        metrics.recordLimitWait("partner");
         metrics.recordOutdatedReply();
         metrics.registerScrubLag(() -> 0);
         metrics.recordScrubbed(0);

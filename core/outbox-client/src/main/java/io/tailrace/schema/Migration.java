@@ -26,7 +26,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 4;
+    static final int REVISION = 5;
 
     static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
 
@@ -55,12 +55,15 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(14, "command_keys", Scope.ALL),
             versioned(14, "message_key", Scope.ALL, "message_key"),
             versioned(15, "schedules", Scope.ALL, "schedule", "schedule_occurrence"),
+            versioned(16, "permits", Scope.ALL, "limit_rule", "limit_executor", "limit_share", "limit_spent", "limit_backlog", "limit_woken"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
             repeatable("command_claims", Scope.ALL),
             repeatable("external_claims", Scope.ALL),
             repeatable("commands", Scope.ALL),
+            repeatable("permits", Scope.ALL),
+            repeatable("parking", Scope.ALL),
             repeatable("pauses", Scope.ALL),
             repeatable("schedules", Scope.ALL),
             repeatable("schedule_runs", Scope.ALL),

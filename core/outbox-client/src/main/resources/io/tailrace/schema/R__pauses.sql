@@ -2,6 +2,7 @@
 -- A worker writes the name into a row's "hold" column. wake_held later wakes rows whose name is no longer in the table.
 -- So a stamp and a resume may commit in either order, and a crash between them strands no row.
 -- An operator may pause a pattern such as 'billing.*'. Workers match it, and write the pattern into "hold" in place of the name.
+-- Limits park rows with the same stamp, and R__parking.sql wakes those.
 -- Commands use the subscription 'commands'.
 
 -- The paused names, and whether a circuit breaker's probe is due.
@@ -173,9 +174,11 @@ BEGIN
     IF NOT pg_try_advisory_xact_lock(${schema}.lock_key('tailrace', 'wake-held', ${schema_text}::text)) THEN
         RETURN 0;
     END IF;
+    PERFORM ${schema}.expire_limits('commands');
     SELECT min(c.hold) INTO held FROM ${command} c WHERE c.hold IS NOT NULL;
     WHILE held IS NOT NULL AND woken < p_limit LOOP
-        IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = 'commands' AND p.name = held) THEN
+        IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = 'commands' AND p.name = held)
+                AND NOT ${schema}.is_parked('commands', held) THEN
             FOR row_id IN SELECT c.id FROM ${command} c WHERE c.hold = held AND c.status = 'PENDING'
                     ORDER BY c.place LIMIT p_limit - woken FOR UPDATE SKIP LOCKED LOOP
                 PERFORM ${schema}.wake_command(row_id);
@@ -208,9 +211,11 @@ BEGIN
     IF NOT EXISTS (SELECT FROM ${schema}.inbox_owner o WHERE o.subscription = p_subscription AND o.role_name = '') THEN
         INSERT INTO ${schema}.inbox_owner (subscription) VALUES (p_subscription) ON CONFLICT DO NOTHING;
     END IF;
+    PERFORM ${schema}.expire_limits(p_subscription);
     SELECT min(d.hold) INTO held FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold IS NOT NULL;
     WHILE held IS NOT NULL AND woken < p_limit LOOP
-        IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = p_subscription AND p.name IN (held, '*')) THEN
+        IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = p_subscription AND p.name IN (held, '*'))
+                AND NOT ${schema}.is_parked(p_subscription, held) THEN
             FOR row_id IN SELECT d.event_id FROM ${schema}.delivery d
                     WHERE d.subscription = p_subscription AND d.hold = held AND d.status = 'PENDING'
                         AND d.not_before <= clock_timestamp() + interval '100 years' - interval '2 seconds'

@@ -73,6 +73,7 @@ public final class ConfigReader {
         List<Value<SubscriptionConfig>> subscriptions = new ArrayList<>();
         subscriptionSections.forEach((name, section) -> subscriptions.add(readSubscription(name, section)));
         List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
+        List<Value<LimitConfig>> limits = LimitsReader.read(root.section("limits"), subscriptionSections.keySet());
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
         Value<VerifyConfig> verify = readVerify(root.section("verify"));
@@ -93,7 +94,8 @@ public final class ConfigReader {
                 http.get(),
                 console.get(),
                 verify.get(),
-                schedules.stream().map(Value::get).toList()));
+                schedules.stream().map(Value::get).toList(),
+                limits.stream().map(Value::get).toList()));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {

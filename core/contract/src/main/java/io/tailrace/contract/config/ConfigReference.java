@@ -85,6 +85,10 @@ public final class ConfigReference {
                 A schedule inserts a command again and again. The `*` is its name, in 1 to 100 characters of a-z, 0-9,
                 `_` and `-`. A change applies when an executor starts with it.
                 """;
+            case "limits" -> """
+                A limit bounds the runs of some names across all executors of a source. The `*` is its name, in 1 to 64
+                characters of a-z, 0-9, `_` and `-`. Every limit that matches a row applies to it.
+                """;
             case "redact" -> """
                 These keys name the [secrets](../use/secrets.md) in your rows. Destinations and handlers still receive
                 them, but logs, errors, dead letters and the audit feed do not.

@@ -1,5 +1,6 @@
 package io.tailrace.contract.config;
 
+import java.util.function.BiConsumer;
 import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
@@ -110,6 +111,15 @@ public final class IneffectiveSettings {
         overridden.forEach(text -> checkCommandName("executor.retry-by-name." + text, text, known));
         new TreeSet<>(executor.switchedOff().keySet())
                 .forEach(text -> checkCommandName("executor.switched-off." + text, text, known));
+        forLimitedNames(Topics.COMMANDS, (key, text) -> checkCommandName(key, text, known));
+    }
+
+    private void forLimitedNames(String channel, BiConsumer<String, String> check) {
+        for (LimitConfig limit : config.limits()) {
+            if (limit.channel().equals(channel)) {
+                limit.names().forEach(text -> check.accept("limits." + limit.name() + ": " + text, text));
+            }
+        }
     }
 
     /** Another executor may share the file and have the handler, so only a near miss is reported. */
@@ -148,6 +158,7 @@ public final class IneffectiveSettings {
         for (String text : new TreeSet<>(subscription.missing().switchedOff().keySet())) {
             checkEventName(section + ".switched-off." + text, text, subscription);
         }
+        forLimitedNames(subscription.name(), (key, text) -> checkEventName(key, text, subscription));
     }
 
     private void checkEventName(String key, String text, SubscriptionConfig subscription) {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param sources at least one, in file order, with distinct names and tables
  * @param subscriptions sorted by name, with distinct names
  * @param schedules those of all sources, also in a single-source copy
+ * @param limits with distinct names; each source is counted separately
  */
 public record TailraceConfig(
         Namespace namespace,
@@ -35,7 +36,8 @@ public record TailraceConfig(
         HttpConfig http,
         ConsoleConfig console,
         VerifyConfig verify,
-        List<Schedule> schedules) {
+        List<Schedule> schedules,
+        List<LimitConfig> limits) {
 
     public TailraceConfig {
         Objects.requireNonNull(namespace, "namespace");
@@ -53,6 +55,10 @@ public record TailraceConfig(
         Objects.requireNonNull(console, "console");
         Objects.requireNonNull(verify, "verify");
         schedules = List.copyOf(schedules);
+        limits = List.copyOf(limits);
+        if (limits.stream().map(LimitConfig::name).distinct().count() < limits.size()) {
+            throw new IllegalArgumentException("two limits have the same name; rename one of them");
+        }
         if (sources.isEmpty()) {
             throw new IllegalArgumentException("a configuration needs at least one source");
         }
@@ -65,7 +71,7 @@ public record TailraceConfig(
         });
     }
 
-    /** Creates a configuration without schedules. */
+    /** Creates a configuration without schedules or limits. */
     public TailraceConfig(
         Namespace namespace,
         List<SourceConfig> sources,
@@ -81,7 +87,7 @@ public record TailraceConfig(
         HttpConfig http,
         ConsoleConfig console,
         VerifyConfig verify) {
-        this(namespace, sources, kafka, topics, outbox, engine, router, executor, subscriptions, redact, retention, http, console, verify, List.of());
+        this(namespace, sources, kafka, topics, outbox, engine, router, executor, subscriptions, redact, retention, http, console, verify, List.of(), List.of());
     }
 
     /** Creates a configuration with the default settings for verification. */
@@ -232,32 +238,26 @@ public record TailraceConfig(
                 http,
                 console,
                 verify,
-                schedules);
+                schedules, limits);
     }
 
     /** Returns a copy with the given subscriptions. */
     public TailraceConfig subscribing(List<SubscriptionConfig> newSubscriptions) {
-        return new TailraceConfig(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                newSubscriptions,
-                redact,
-                retention,
-                http,
-                console,
-                verify,
-                schedules);
+        return withLists(sources, newSubscriptions, schedules, limits);
     }
 
     /** Returns a copy with the given schedules. */
     public TailraceConfig scheduling(List<Schedule> newSchedules) {
-        return new TailraceConfig(namespace, sources, kafka, topics, outbox, engine, router, executor, subscriptions, redact, retention, http, console, verify, newSchedules);
+        return withLists(sources, subscriptions, newSchedules, limits);
+    }
+
+    /** Returns a copy with the given limits. */
+    public TailraceConfig limiting(List<LimitConfig> newLimits) {
+        return withLists(sources, subscriptions, schedules, newLimits);
+    }
+
+    private TailraceConfig withLists(List<SourceConfig> newSources, List<SubscriptionConfig> newSubscriptions, List<Schedule> newSchedules, List<LimitConfig> newLimits) {
+        return new TailraceConfig(namespace, newSources, kafka, topics, outbox, engine, router, executor, newSubscriptions, redact, retention, http, console, verify, newSchedules, newLimits);
     }
 
     public List<String> subscriptionNames() {
@@ -277,22 +277,7 @@ public record TailraceConfig(
 
     /** Returns a copy with the given sources. */
     public TailraceConfig of(List<SourceConfig> newSources) {
-        return new TailraceConfig(
-                namespace,
-                newSources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http,
-                console,
-                verify,
-                schedules);
+        return withLists(newSources, subscriptions, schedules, limits);
     }
 
     /** Returns one single-source configuration per source, in the order of {@link #sources}. */

@@ -1,0 +1,154 @@
+-- How executors share the permits of a limit. See docs/decisions/0034-limits.md.
+--   bucket  a stock of permits, named '<limit>/running' or '<limit>/rate', and for a limit per tenant followed by '/<tenant>'
+--   held    the permits that an executor may be using. While it lives, only the executor lowers this number.
+--   need    the permits for its running and waiting rows
+--   want    the same with spares, which it gets only while nobody needs them
+-- Functions without SECURITY DEFINER are helpers of those with it, and use their search_path.
+
+-- Counts starts towards a rate. Their time is rounded up, so that a period has about a hundred rows at most.
+CREATE OR REPLACE FUNCTION ${schema}.spend_permits(p_subscription text, p_bucket text, p_period_ms bigint, p_starts integer)
+    RETURNS void LANGUAGE plpgsql VOLATILE AS $sql$
+DECLARE
+    step interval := p_period_ms * interval '10 microseconds';
+    rounded timestamptz := date_bin(step, clock_timestamp(), timestamptz 'epoch') + step;
+BEGIN
+    INSERT INTO ${schema}.limit_spent AS s VALUES (p_subscription, p_bucket, rounded, p_starts, rounded + 100 * step)
+        ON CONFLICT (subscription, bucket, started_by)
+        DO UPDATE SET starts = s.starts + excluded.starts, expires_at = greatest(s.expires_at, excluded.expires_at);
+END
+$sql$;
+
+-- Takes back the permits of executors that have lost their advisory lock and have not called since. An executor starts nothing later
+-- than a second after its last call. After a restart or failover all have lost their locks, and get longer to reconnect.
+CREATE OR REPLACE FUNCTION ${schema}.reclaim_permits(p_subscription text, p_caller uuid) RETURNS void
+    LANGUAGE plpgsql VOLATILE AS $sql$
+DECLARE
+    other ${schema}.limit_executor%ROWTYPE;
+BEGIN
+    FOR other IN SELECT e.* FROM ${schema}.limit_executor e WHERE e.subscription = p_subscription AND e.executor <> p_caller LOOP
+        CONTINUE WHEN NOT pg_try_advisory_xact_lock_shared(hashtextextended('tailrace limits ' || other.executor::text, 0));
+        IF other.lost_at IS NULL THEN
+            UPDATE ${schema}.limit_executor e SET lost_at = clock_timestamp()
+                WHERE e.subscription = p_subscription AND e.executor = other.executor;
+        ELSIF clock_timestamp() - other.lost_at
+                > (CASE other.server_started WHEN pg_postmaster_start_time() THEN interval '1 second' ELSE interval '30 seconds' END) THEN
+            -- It may have used them all.
+            PERFORM ${schema}.spend_permits(p_subscription, s.bucket, s.period_ms, s.held) FROM ${schema}.limit_share s
+                WHERE s.subscription = p_subscription AND s.executor = other.executor AND s.period_ms > 0 AND s.held > 0;
+            DELETE FROM ${schema}.limit_share s WHERE s.subscription = p_subscription AND s.executor = other.executor;
+            DELETE FROM ${schema}.limit_executor e WHERE e.subscription = p_subscription AND e.executor = other.executor;
+        END IF;
+    END LOOP;
+END
+$sql$;
+
+-- The permits that an executor may use: its fair part, as far as the others do not hold it. Executors get equal parts up to their
+-- need. If there is not one permit for each, those that have waited longest come first.
+CREATE OR REPLACE FUNCTION ${schema}.deal_permits(own ${schema}.limit_share) RETURNS integer
+    LANGUAGE plpgsql VOLATILE AS $sql$
+DECLARE
+    counted_from timestamptz := clock_timestamp() - own.period_ms * interval '1 millisecond';
+    stock bigint;
+    executors integer;
+    in_need integer;
+    held_by_others bigint;
+    undealt bigint;
+    part bigint;
+    own_part bigint := 0;
+    asking record;
+BEGIN
+    -- During a change of the configuration the lower number applies.
+    SELECT min(s.capacity) FILTER (WHERE s.period_ms = own.period_ms), count(*), count(*) FILTER (WHERE s.need > 0), sum(s.held) - own.held
+        INTO stock, executors, in_need, held_by_others
+        FROM ${schema}.limit_share s WHERE s.subscription = own.subscription AND s.bucket = own.bucket;
+    IF own.period_ms > 0 THEN
+        SELECT greatest(0, stock - coalesce(sum(s.starts), 0)) INTO stock FROM ${schema}.limit_spent s
+            WHERE s.subscription = own.subscription AND s.bucket = own.bucket AND s.started_by >= counted_from;
+    END IF;
+    undealt := stock;
+    FOR asking IN
+        SELECT s.executor, s.need FROM ${schema}.limit_share s
+            WHERE s.subscription = own.subscription AND s.bucket = own.bucket AND s.need > 0
+            ORDER BY CASE WHEN stock >= in_need THEN s.need END, s.waiting_since, s.executor
+    LOOP
+        part := least(asking.need, ceil(undealt::numeric / in_need));
+        undealt := undealt - part;
+        in_need := in_need - 1;
+        IF asking.executor = own.executor THEN
+            own_part := part;
+        END IF;
+    END LOOP;
+    RETURN greatest(0, least(own.want, own_part + ceil(undealt::numeric / executors), stock - held_by_others));
+END
+$sql$;
+
+-- Stores what an executor reports of one bucket, and returns the permits that it may use. Writes nothing if nothing has changed.
+CREATE OR REPLACE FUNCTION ${schema}.borrow_permits(own ${schema}.limit_share) RETURNS integer
+    LANGUAGE plpgsql VOLATILE AS $sql$
+DECLARE
+    -- waiting_since is computed from an age, and so differs a little in each call.
+    jitter CONSTANT interval := interval '50 milliseconds';
+    granted integer;
+BEGIN
+    IF own.held = 0 AND own.want = 0 THEN
+        DELETE FROM ${schema}.limit_share s WHERE (s.subscription, s.bucket, s.executor) = (own.subscription, own.bucket, own.executor);
+        RETURN 0;
+    END IF;
+    UPDATE ${schema}.limit_share s
+        SET held = own.held, need = own.need, want = own.want, waiting_since = own.waiting_since, short = own.short
+        WHERE (s.subscription, s.bucket, s.executor) = (own.subscription, own.bucket, own.executor)
+          AND ((s.held, s.need, s.want, s.short) <> (own.held, own.need, own.want, own.short)
+               OR s.waiting_since NOT BETWEEN own.waiting_since - jitter AND own.waiting_since + jitter);
+    IF NOT FOUND THEN
+        INSERT INTO ${schema}.limit_share SELECT (own).* ON CONFLICT DO NOTHING;
+    END IF;
+    granted := ${schema}.deal_permits(own);
+    IF granted > own.held THEN
+        UPDATE ${schema}.limit_share s SET held = granted
+            WHERE (s.subscription, s.bucket, s.executor) = (own.subscription, own.bucket, own.executor);
+    END IF;
+    RETURN granted;
+END
+$sql$;
+
+-- Borrows and returns permits for an executor. Returns a row for each element of p_asks. Further rows, whose "granted" is null, name
+-- the buckets of which the caller may have to give permits back, so that it need not ask about the others.
+-- Locks: advisory, one caller at a time for a subscription.
+CREATE OR REPLACE FUNCTION ${schema}.sync_permits(p_subscription text, p_executor uuid, p_generation bigint, p_asks jsonb)
+    RETURNS TABLE (bucket text, granted integer)
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off SET enable_seqscan = off AS $sql$
+DECLARE
+    known ${schema}.limit_executor%ROWTYPE;
+    ask record;
+BEGIN
+    -- Behind a pooler the commit is a round trip of its own, and a frozen caller must not keep the lock.
+    PERFORM set_config('idle_in_transaction_session_timeout', '500', true);
+    PERFORM pg_advisory_xact_lock(${schema}.lock_key('tailrace', 'permits-' || p_subscription, ${schema_text}::text));
+    SELECT e.* INTO known FROM ${schema}.limit_executor e WHERE e.subscription = p_subscription AND e.executor = p_executor;
+    IF known.generation > p_generation THEN
+        RAISE object_not_in_prerequisite_state USING MESSAGE = 'sync_permits: the executor has given up this connection for a newer one';
+    ELSIF known.generation IS DISTINCT FROM p_generation OR known.server_started <> pg_postmaster_start_time() OR known.lost_at IS NOT NULL THEN
+        INSERT INTO ${schema}.limit_executor VALUES (p_subscription, p_executor, p_generation, pg_postmaster_start_time())
+            ON CONFLICT (subscription, executor)
+            DO UPDATE SET generation = excluded.generation, server_started = excluded.server_started, lost_at = NULL;
+    END IF;
+    PERFORM ${schema}.reclaim_permits(p_subscription, p_executor);
+    FOR ask IN
+        SELECT a.* FROM jsonb_to_recordset(p_asks) AS a (
+            bucket text, capacity integer, period_ms bigint, held integer, need integer, want integer, starts integer,
+            waited_ms bigint, short boolean)
+    LOOP
+        IF ask.starts > 0 THEN
+            PERFORM ${schema}.spend_permits(p_subscription, ask.bucket, ask.period_ms, ask.starts);
+        END IF;
+        bucket := ask.bucket;
+        granted := ${schema}.borrow_permits(ROW(
+            p_subscription, ask.bucket, p_executor, ask.capacity, ask.period_ms, ask.held, ask.need, ask.want,
+            coalesce(statement_timestamp() - ask.waited_ms * interval '1 millisecond', 'infinity'), ask.short)::${schema}.limit_share);
+        RETURN NEXT;
+    END LOOP;
+    RETURN QUERY SELECT s.bucket, NULL::integer FROM ${schema}.limit_share s WHERE s.subscription = p_subscription GROUP BY s.bucket
+        HAVING bool_or(s.executor = p_executor AND s.held > 0)
+           AND (bool_or(s.executor <> p_executor AND s.need > s.held) OR sum(s.held) > min(s.capacity));
+END
+$sql$;
