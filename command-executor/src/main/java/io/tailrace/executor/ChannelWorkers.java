@@ -1,5 +1,7 @@
 package io.tailrace.executor;
 
+import io.tailrace.executor.limit.LimitRules;
+import io.tailrace.executor.limit.Limits;
 import io.tailrace.executor.queue.WorkerCounts;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -112,12 +114,13 @@ final class ChannelWorkers implements AutoCloseable {
         DatabaseMonitor database =
                 closeOnStop(new DatabaseMonitor(config.source().name(), pool, channel.table(), queues, metrics));
         PauseManager pauses = closeOnStop(new PauseManager(config, name, pool, handlers::hasHandler, metrics));
+        Limits limits = closeOnStop(new Limits(config, name, pool, handlers::hasHandler, queues, longestLimitedRun(handlers), metrics));
         RawPayloadLoader payloads =
                 new RawPayloadLoader(config.kafka(), config.topicNames().rawEvents());
         RowScrubber scrubber = new RowScrubber(config, metrics);
         OutcomeLog log = new OutcomeLog(handlers, metrics);
         WorkerContext shared =
-                new WorkerContext(channel, pool, peers, payloads, scrubber, database, pauses, replies, log, metrics);
+                new WorkerContext(channel, pool, peers, payloads, scrubber, database, pauses, limits, replies, log, metrics);
         context = shared;
         // Autoscalers divide this by the configured number, so it must reach that when rows wait, and never exceed it.
         metrics.registerBusyWorkers(
@@ -129,9 +132,23 @@ final class ChannelWorkers implements AutoCloseable {
         metrics.registerConsuming(this::isConsuming);
         metrics.registerStuckHandlers(watchdog::stuckCount);
         database.start();
+        limits.start();
         pauses.start();
         RowWorker worker = new RowWorker(shared, watchdog, workers);
         queues.start(worker::run, worker::onDropped);
+    }
+
+    /** How long the database lets a limited run go on after this process has frozen. */
+    private Duration longestLimitedRun(ChannelHandlers handlers) {
+        Duration transaction = Channel.transactionLimit(config.executor());
+        Duration lease = config.executor().externalLease();
+        LimitRules rules = new LimitRules(config.limits(), name);
+        Handlers all = handlers.handlers();
+        // A handler for a range of versions is listed without one, and a limit may name one. If in doubt, it is external.
+        boolean limitsExternal = Stream.concat(all.names().stream(), config.limits().stream().flatMap(limit -> limit.names().stream()))
+                .filter(each -> handlers.isCommands() && rules.isLimited(each))
+                .anyMatch(each -> handlers.isExternal(each) || (all.names().contains(each) && !handlers.hasHandler(each)));
+        return limitsExternal && lease.compareTo(transaction) > 0 ? lease : transaction;
     }
 
     /** Starts reading the source's topics in the background. */
@@ -242,7 +259,7 @@ final class ChannelWorkers implements AutoCloseable {
         WorkerContext shared = context;
         ExecutorConsumer consumer = startedConsumer;
         if (health.isReady() && shared != null && consumer != null) {
-            health = Stream.of(shared.database().health(), consumer.health(), watchdog.health())
+            health = Stream.of(shared.database().health(), shared.limits().health(), consumer.health(), watchdog.health())
                     .filter(each -> !each.isReady())
                     .findFirst()
                     .orElseGet(shared.log()::health);

@@ -1,5 +1,6 @@
 package io.tailrace.executor;
 
+import io.tailrace.executor.limit.LimitRules;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -61,6 +62,7 @@ public final class FastPath implements AutoCloseable {
     private final String ceSource;
     private final OutboxReader outbox;
     private final PauseTable pauseTable;
+    private final LimitRules limits;
     private final SingleRowRunner runner;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final HandlerMetrics metrics;
@@ -73,7 +75,7 @@ public final class FastPath implements AutoCloseable {
         DUPLICATE,
         /** An executor or another application is handling the event now. */
         RUNNING,
-        /** The event is left to the subscription: it awaits a retry, is a dead letter, or has a paused name. */
+        /** The event is left to the subscription: it awaits a retry, is a dead letter, or has a paused or limited name. */
         WAITING,
         /**
          * The handler or the database failed and the transaction was rolled back, or the calling thread was interrupted
@@ -125,6 +127,7 @@ public final class FastPath implements AutoCloseable {
         this.metrics = new HandlerMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
+        this.limits = new LimitRules(config.limits(), subscription);
         Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
         this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
@@ -206,7 +209,7 @@ public final class FastPath implements AutoCloseable {
         if (!subscribed || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
         }
-        if (pauseTable.isPaused(pauses, eventName)) {
+        if (pauseTable.isPaused(pauses, eventName) || limits.isLimited(eventName)) {
             return withOutcome(id, Outcome.WAITING);
         }
         ConnectionCallback<Dispatched> run = connection -> {

@@ -56,7 +56,7 @@ public sealed interface RowDecision {
             int attemptsUsed, RetryTime retryTime, @Nullable ErrorDetails errorDetails, Outcome outcome)
             implements RowDecision {}
 
-    /** Stamp the row as waiting for its paused name. Uses no attempt. */
+    /** Stamp the row as waiting for its paused name, or for a limit. Uses no attempt. */
     record Pause(String name, @Nullable ErrorDetails errorDetails) implements RowDecision {
         @Override
         public Outcome outcome() {
@@ -71,6 +71,9 @@ public sealed interface RowDecision {
             return Outcome.DEAD;
         }
     }
+
+    /** Stamp nothing, and ask the limits again in the next turn. */
+    record Readmit() implements RowDecision {}
 
     /** Stamp nothing, and claim the row again after a backoff. Uses no attempt. */
     record ClaimAgain(BackoffReason reason) implements RowDecision {}

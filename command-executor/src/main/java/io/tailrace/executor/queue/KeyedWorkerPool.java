@@ -187,6 +187,12 @@ public final class KeyedWorkerPool implements AutoCloseable {
         cancel(suspensions.put(scope, timer.schedule(() -> resume(scope), time.toNanos(), TimeUnit.NANOSECONDS)));
     }
 
+    /** Gives one row of a suspended {@linkplain RowTask#scope scope} a turn. The suspension then goes on. */
+    public synchronized void allowOne(Scope scope) {
+        scheduler.allowOne(scope);
+        dispatch();
+    }
+
     private static void cancel(@Nullable Future<?> timeout) {
         if (timeout != null) {
             timeout.cancel(false);

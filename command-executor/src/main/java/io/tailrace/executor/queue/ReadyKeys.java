@@ -166,11 +166,17 @@ final class ReadyKeys {
 
     void onSuspensionChanged(Scope scope) {
         if (scope instanceof Scope.OfFlow one) {
-            for (Kind kind : Kind.values()) {
-                Optional.ofNullable(lines.get(new LineId(one.flow(), kind))).ifPresent(this::update);
-            }
+            updateLines(one.flow());
+        } else if (scope instanceof Scope.OfOrigin one) {
+            updateLines(one.flow());
         } else {
             Optional.ofNullable(names.get(scope.name())).ifPresent(name -> update(scope.name(), name));
+        }
+    }
+
+    private void updateLines(Flow flow) {
+        for (Kind kind : Kind.values()) {
+            Optional.ofNullable(lines.get(new LineId(flow, kind))).ifPresent(this::update);
         }
     }
 
@@ -185,7 +191,7 @@ final class ReadyKeys {
 
     private void update(Line line) {
         Flow flow = line.id.flow();
-        line.name.waiting.setWaiting(line, !line.keys.isEmpty() && !isSuspended(new Scope.OfFlow(flow)));
+        line.name.waiting.setWaiting(line, !line.keys.isEmpty() && !isSuspended(new Scope.OfFlow(flow)) && !isSuspended(new Scope.OfOrigin(flow, line.nextRow().isFromLane())));
         if (line.keys.isEmpty() && line.running() == 0) {
             lines.remove(line.id);
             line.name.lines--;

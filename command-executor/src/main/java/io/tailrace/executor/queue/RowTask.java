@@ -1,5 +1,6 @@
 package io.tailrace.executor.queue;
 
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ public final class RowTask {
     private final QueuedRecord queued;
     private final PartitionAssignment assignment;
     private final KeyedWorkerPool queues;
+    private final long queuedAtNanos = System.nanoTime();
     private Flow flow;
 
     /** Kept only while a worker has the queue. A race merely unpacks the record twice. */
@@ -21,6 +23,7 @@ public final class RowTask {
 
     private @Nullable Object attachment;
     private boolean alone;
+    private boolean mayBeParked = true;
     boolean suspect;
     boolean ranAsSuspect;
 
@@ -61,6 +64,24 @@ public final class RowTask {
 
     public boolean isFromLane() {
         return queued.isFromLane();
+    }
+
+    /** The rows that wait with this one if a limit refuses it. */
+    public Scope.OfOrigin scope() {
+        return new Scope.OfOrigin(flow, isFromLane());
+    }
+
+    public Duration timeInQueue() {
+        return Duration.ofNanos(System.nanoTime() - queuedAtNanos);
+    }
+
+    public boolean mayBeParked() {
+        return mayBeParked;
+    }
+
+    /** Makes this row wait for its limits in the queue, however long that takes. */
+    public void neverPark() {
+        mayBeParked = false;
     }
 
     Object queueKey() {

@@ -20,6 +20,10 @@ final class Scheduler {
     private static final int BACKOFFS_THAT_KEEP_PLACE = 5;
 
     private final Set<Scope> suspended = new HashSet<>();
+
+    /** Scopes that are suspended again once one of their rows has a turn. */
+    private final Set<Scope> allowedOne = new HashSet<>();
+
     private final Predicate<String> isExternal;
     private final ReadyKeys transactional;
     private final ReadyKeys external;
@@ -58,6 +62,9 @@ final class Scheduler {
         }
         if (turn != null) {
             isolation.onStarted(turn);
+            if (!allowedOne.isEmpty() && allowedOne.contains(turn.head().scope())) {
+                setSuspended(turn.head().scope(), true);
+            }
         }
         return turn;
     }
@@ -83,7 +90,16 @@ final class Scheduler {
         external.remove(any -> true, isRemoved);
     }
 
+    /** See {@link KeyedWorkerPool#allowOne}. */
+    void allowOne(Scope scope) {
+        if (suspended.contains(scope)) {
+            setSuspended(scope, false);
+            allowedOne.add(scope);
+        }
+    }
+
     void setSuspended(Scope scope, boolean isSuspended) {
+        allowedOne.remove(scope);
         if (isSuspended ? suspended.add(scope) : suspended.remove(scope)) {
             keysOf(scope.name()).onSuspensionChanged(scope);
         }

@@ -15,4 +15,15 @@ public sealed interface Scope {
             return flow.name();
         }
     }
+
+    /**
+     * The rows of a flow that a lane of the router has dispatched, or its other rows. They wait for a limit separately,
+     * because a woken row must not keep new ones from being parked.
+     */
+    record OfOrigin(Flow flow, boolean isFromLane) implements Scope {
+        @Override
+        public String name() {
+            return flow.name();
+        }
+    }
 }

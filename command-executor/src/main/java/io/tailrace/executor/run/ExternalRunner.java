@@ -20,7 +20,7 @@ final class ExternalRunner {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExternalRunner.class);
 
-    /** Returns a lease whose commit was in doubt, without using an attempt. */
+    /** Returns a lease whose commit was in doubt or whose permit has run out, without using an attempt. */
     private static final RowDecision NOT_CALLED = new RowDecision.ClaimAgain(BackoffReason.LOST);
 
     private final WorkerContext context;

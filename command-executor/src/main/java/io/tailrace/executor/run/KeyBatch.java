@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.limit.Permit;
+import io.tailrace.executor.limit.Admission;
 import io.tailrace.executor.queue.Flow;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.CommandTable;
@@ -46,6 +48,7 @@ final class KeyBatch {
     private int firstUnreported;
     private Duration delay = Duration.ZERO;
     private @Nullable RowTask unflushed;
+    private Admission admission;
 
     /**
      * @param reply null if the router awaits none
@@ -54,7 +57,9 @@ final class KeyBatch {
      */
     record Report(@Nullable ExecutorReply reply, OptionalLong asOfNanos, boolean isBlocked) {}
 
-    KeyBatch(KeyQueue queue, WorkerContext context) {
+    /** @param admission that of the first row */
+    KeyBatch(KeyQueue queue, WorkerContext context, Admission admission) {
+        this.admission = admission;
         this.queue = queue;
         this.context = context;
         Flow flow = queue.head().flow();
@@ -74,6 +79,22 @@ final class KeyBatch {
 
     ClaimState state() {
         return ClaimState.of(current());
+    }
+
+    /** What the limits allow for the current row. */
+    Admission admission() {
+        return admission;
+    }
+
+    /** See {@link Permit#start}. */
+    boolean startRun() {
+        return admission instanceof Permit permit && permit.start();
+    }
+
+    void releasePermit() {
+        if (admission instanceof Permit permit) {
+            permit.release();
+        }
     }
 
     /** Whether the batch has a worker for external handlers. */
@@ -143,8 +164,10 @@ final class KeyBatch {
         if (unflushed != current() || !queue.canContinue()) {
             return false;
         }
+        releasePermit();
         current++;
-        return true;
+        admission = context.admit(current());
+        return !(admission instanceof Admission.Wait);
     }
 
     /** Makes asynchronous commits durable by committing a row lock. The key is not locked, since another worker may have it by now. */

@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.config.LimitConfig;
+import java.util.Optional;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.retry.ErrorDetails;
@@ -73,7 +75,8 @@ public final class OutcomeLog {
         if (errorDetails != null && errorDetails.errorClass().equals(FailurePolicy.MISSING_PRIVILEGE_CLASS)) {
             privilegeRefused(stamp.id(), row.name(), errorDetails.message());
         }
-        count(row.name(), decision.outcome());
+        Optional<String> limit = decision instanceof RowDecision.Pause pause ? LimitConfig.limitOfHold(pause.name()) : Optional.empty();
+        limit.ifPresentOrElse(metrics::recordParked, () -> count(row.name(), decision.outcome()));
         if (decision.outcome() == Outcome.UNAVAILABLE && errorDetails != null) {
             unavailableRows.record(
                     stamp.id(), row.name(), Duration.ofMillis(stamp.waitMillis()), errorDetails.message());

@@ -1,5 +1,8 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.queue.Flow;
+import io.tailrace.executor.limit.Permit;
+import io.tailrace.executor.limit.Admission;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.Claim;
@@ -66,7 +69,7 @@ final class RowClaimer {
     /** A claim in an open transaction, and the next action for its row. */
     record Claimed(Claim claim, RowDecision decision) {}
 
-    Claimed claim(Connection connection, RowTask task) throws SQLException {
+    Claimed claim(Connection connection, RowTask task, Admission admission) throws SQLException {
         Claim claim = lock(connection, task);
         logDelay(connection, task, claim.verdict());
         RowDecision withoutRun = switch (claim.verdict()) {
@@ -88,15 +91,35 @@ final class RowClaimer {
             return new Claimed(claim, channel.policy(claim, task).payloadUnreachable());
         }
         RowDecision decision = findHandler(connection, task, claim);
+        if (decision instanceof RowDecision.RunHandler found && !(admission instanceof Permit permit && permit.covers(flowOf(claim)))) {
+            return new Claimed(claim, withoutPermit(connection, task, flowOf(claim), found, admission));
+        }
         // For an external handler the lease counts the attempt after a crash.
         if (decision instanceof RowDecision.RunHandler run
                 && !(run.handler() instanceof ExternalHandler)
                 && task.isSuspect()
                 && ClaimState.of(task).provisionalFailure() == null) {
             commitProvisionalFailure(connection, task, claim);
-            return claim(connection, task);
+            return claim(connection, task, admission);
         }
         return new Claimed(claim, decision);
+    }
+
+    static Flow flowOf(Claim claim) {
+        return new Flow(claim.name(), claim.requireRow().origin().tenantId());
+    }
+
+    private RowDecision withoutPermit(Connection connection, RowTask task, Flow ofRow, RowDecision.RunHandler run, Admission admission) throws SQLException {
+        if (!(admission instanceof Admission.Park refusal) || !ofRow.equals(task.flow())) {
+            // The limits were asked about the record's name and tenant, which are not the row's.
+            task.correctFlow(ofRow);
+        } else if (run.probe()) {
+            // The circuit breaker waits for this very row.
+            task.neverPark();
+        } else {
+            return context.limits().park(connection, refusal, ofRow);
+        }
+        return new RowDecision.Readmit();
     }
 
     /** Locks a row. Its provisional failure, if any, is removed in the same transaction. */

@@ -87,7 +87,7 @@ final class RowStamper {
         return true;
     }
 
-    /** Carries out any decision except {@link RowDecision.RunHandler} and {@link RowDecision.ClaimAgain}. */
+    /** Carries out any decision that neither runs the handler nor has the row claimed again. */
     void stamp(Connection connection, KeyBatch batch, Claim claim, RowDecision decision) throws SQLException {
         DueRecord record = batch.current().record();
         if (decision instanceof RowDecision.Report) {

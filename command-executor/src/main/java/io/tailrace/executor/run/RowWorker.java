@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.queue.Flow;
 import java.util.concurrent.Semaphore;
 import io.tailrace.executor.queue.WorkerCounts;
@@ -61,17 +63,29 @@ public final class RowWorker {
 
     /** Returns the delay before the queue runs again. */
     public Duration run(KeyQueue queue) {
-        if (shared.run(queue)) {
-            return Duration.ZERO;
+        Admission admission = context.admit(queue.head());
+        if (admission instanceof Permit permit) {
+            try {
+                return shared.run(queue, permit) ? Duration.ZERO : runBatch(new KeyBatch(queue, context, permit));
+            } finally {
+                permit.release();
+            }
         }
-        KeyBatch batch = new KeyBatch(queue, context);
+        return admission instanceof Admission.Wait ? Duration.ZERO : runBatch(new KeyBatch(queue, context, admission));
+    }
+
+    private Duration runBatch(KeyBatch batch) {
         if (!(batch.state().phase() instanceof ClaimState.WithLease)) {
             withConnection(batch, this::processAll);
             // After a backoff the commit of a lease is in doubt, so its handler must not run.
             if (!(batch.state().phase() instanceof ClaimState.Leased) || !batch.delay().isZero()) {
                 return batch.delay();
             }
-            external.call(batch.state());
+            // Without a call, the stamp only returns the lease.
+            if (batch.startRun()) {
+                external.call(batch.state());
+            }
+            batch.releasePermit();
         }
         withConnection(batch, external::stamp);
         return batch.delay();
@@ -82,7 +96,8 @@ public final class RowWorker {
     }
 
     private void processAll(Connection connection, KeyBatch batch) throws SQLException {
-        process(connection, batch);
+        try {
+process(connection, batch);
         while (batch.advance()) {
             try {
                 process(connection, batch);
@@ -92,11 +107,21 @@ public final class RowWorker {
                 backOff(batch, error);
             }
         }
+} finally {
+    // An external handler has yet to run. Other rows must not keep their permit while a reply waits for Kafka.
+    if (!batch.isExternal()) {
+ batch.releasePermit();
+    }
+}
         batch.flush(connection, channel.table());
     }
 
     private void process(Connection connection, KeyBatch batch) throws SQLException {
-        RowClaimer.Claimed claimed = claimer.claim(connection, batch.current());
+        RowClaimer.Claimed claimed = claimer.claim(connection, batch.current(), batch.admission());
+        if (claimed.decision() instanceof RowDecision.Readmit) {
+            connection.rollback();
+            return;
+        }
         Claim claim = claimed.claim();
         if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
             stamper.stamp(connection, batch, claim, claimed.decision());
@@ -106,12 +131,16 @@ public final class RowWorker {
         if (isExternal != batch.isExternal()) {
             // The record has another name than its row, and so has reached the wrong kind of worker.
             connection.rollback();
-            batch.current().correctFlow(new Flow(claim.name(), claim.requireRow().origin().tenantId()));
+            batch.current().correctFlow(RowClaimer.flowOf(claim));
             return;
         }
         context.metrics().recordDueLag(claim.requireRow().lagMillis());
         if (isExternal) {
             external.lease(connection, batch, claim, run);
+            return;
+        }
+        if (!batch.startRun()) {
+            claimAgain(connection, batch, new RowDecision.ClaimAgain(BackoffReason.LOST));
             return;
         }
         HandlerOutcome outcome =

@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.SharedClaim;
 import io.tailrace.executor.handler.CommandHandler;
@@ -67,7 +68,7 @@ final class SharedTransactionRunner {
     }
 
     /** Finishes tasks of this and other queues. Returns false if there is nothing to share, and the head must run alone. */
-    boolean run(KeyQueue queue) {
+    boolean run(KeyQueue queue, Permit permit) {
         List<RowTask> tasks =
                 enabled && isEligible(queue.head()) ? queue.collect(limit(), this::isEligible) : List.of();
         if (tasks.size() < 2) {
@@ -81,7 +82,7 @@ final class SharedTransactionRunner {
                     connection,
                     context.channel().table(),
                     tasks.stream().map(task -> task.record().row()).toList());
-            committed = runHandlers(connection, claims, tasks, ran) && claims.completeAndCommit();
+            committed = runHandlers(connection, claims, tasks, ran, permit) && claims.completeAndCommit();
         } catch (SQLException e) {
             LOG.debug("A shared transaction failed; its commands run one by one: sqlState={}", e.getSQLState());
             tasks.forEach(RowTask::runAlone);
@@ -95,19 +96,22 @@ final class SharedTransactionRunner {
 
     /** Returns false at the first handler that does not succeed. */
     private boolean runHandlers(
-            Connection connection, SharedClaim claims, List<RowTask> tasks, Map<RowTask, Claim> ran) {
+            Connection connection, SharedClaim claims, List<RowTask> tasks, Map<RowTask, Claim> ran, Permit permit) {
         long deadline = System.nanoTime() + MAX_DURATION.toNanos();
         Set<String> skippedKeys = new HashSet<>();
+        Set<String> limitedKeys = new HashSet<>();
         for (RowTask task : tasks) {
             if (System.nanoTime() - deadline > 0 || task.isRevoked()) {
                 break;
             }
+            String key = task.record().row().orderingKey();
+            if (limitedKeys.contains(key) || !permit.extendTo(task.flow())) {
+                Optional.ofNullable(key).ifPresent(limitedKeys::add);
+                continue;
+            }
             // Each command gets one try in a shared transaction.
             task.runAlone();
-            String key = task.record().row().orderingKey();
-            Optional<Claim> taken = skippedKeys.contains(key)
-                    ? Optional.empty()
-                    : claims.take(task.record().row(), task.record().name());
+            Optional<Claim> taken = skippedKeys.contains(key) ? Optional.empty() : claims.take(task.record().row(), task.record().name());
             if (taken.isEmpty()) {
                 Optional.ofNullable(key).ifPresent(skippedKeys::add);
                 continue;
@@ -115,7 +119,7 @@ final class SharedTransactionRunner {
             Claim claim = taken.get();
             CommandHandler handler = handlers.findHandler(claim).orElseThrow();
             if (FailurePolicy.ifMalformed(claim.requireRow()).isPresent()
-                    || !invoker.call(handler, connection, claim, timeout).isSuccess()) {
+                    || !permit.covers(RowClaimer.flowOf(claim)) || !permit.start() || !invoker.call(handler, connection, claim, timeout).isSuccess()) {
                 return false;
             }
             ran.put(task, claim);

@@ -1,5 +1,8 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.queue.RowTask;
+import io.tailrace.executor.limit.Limits;
 import java.util.Objects;
 import io.tailrace.executor.claim.Claim;
 import java.time.Duration;
@@ -28,9 +31,17 @@ public record WorkerContext(
         RowScrubber scrubber,
         DatabaseMonitor database,
         PauseManager pauses,
+        Limits limits,
         ReplySender replies,
         OutcomeLog log,
         ExecutorMetrics metrics) {
+
+    /** Asks the limits about a row, unless it only has an outcome to stamp. */
+    Admission admit(RowTask task) {
+        boolean mayRun = (!task.hasAttachment() || ClaimState.of(task).phase() instanceof ClaimState.Due)
+                && !task.record().row().rejected();
+        return mayRun ? limits.admit(task) : limits.exempt(task);
+    }
 
     /**
      * Tells the circuit breaker of an unsuccessful run. Returns the decision to apply: a probe whose dependency is still

@@ -65,6 +65,20 @@ class SchedulerTest {
     }
 
     @Test
+    void suspendedScopeGetsOneTurnAtATimeAndLeavesRowsFromLanesAlone() {
+        Scope fresh = new Scope.OfOrigin(NOISY, false);
+        workers.scheduler.setSuspended(fresh, true);
+        var waiting = workers.add(NOISY, 3, 1, 1);
+        workers.fromLane = true;
+        var woken = workers.add(NOISY, 3, 1, 1);
+        workers.scheduler.allowOne(fresh);
+        workers.run(10);
+
+        assertThat(waiting).map(SimulatedWorkers.Row::hasStarted).containsExactly(true, false, false);
+        assertThat(woken).allMatch(SimulatedWorkers.Row::hasStarted);
+    }
+
+    @Test
     void retryDoesNotWaitForBacklogOfItsFlow() {
         workers.add(INNOCENT, 5000, 1, 50);
         workers.fromLane = true;

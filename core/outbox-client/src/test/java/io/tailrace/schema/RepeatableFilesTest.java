@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class RepeatableFilesTest {
 
     /** A digest of the repeatable files for each revision. Add a line for a change; never edit a released one. */
-    private static final List<String> REVISIONS = List.of("2e4c288d7781", "209f4aa11461", "a2f7dd29bc6f", "f42c984fcf28");
+    private static final List<String> REVISIONS = List.of("2e4c288d7781", "209f4aa11461", "a2f7dd29bc6f", "f42c984fcf28", "2e900244a8d5");
 
     @Test
     void changedFileRequiresNewRevision() {

@@ -48,6 +48,7 @@ class RolesTest {
                             "SELECT tailrace.requeue_command(:id)",
                             "SELECT tailrace.skip_command(:id)")),
             Map.entry("Declare, change or remove any schedule that no executor has declared", List.of("SELECT tailrace.declare_schedule('a', 'a', '@daily')", "SELECT tailrace.remove_schedule('a')")),
+            Map.entry("List limits, or change what they count", List.of("SELECT tailrace.list_limits()", "SELECT tailrace.sync_permits('commands', :id, 1, '[]')", "SELECT tailrace.wake_limited('commands')", "DELETE FROM tailrace.limit_spent")),
             Map.entry("List, pause, resume, run or advance schedules", List.of("SELECT tailrace.list_schedules()", "SELECT tailrace.list_occurrences('a')", "SELECT tailrace.pause_schedule('a')", "SELECT tailrace.resume_schedule('a')", "SELECT tailrace.run_schedule_now('a')", "SELECT tailrace.drop_schedule('a')", "SELECT tailrace.advance_schedule('a', :id, '{}', now(), false)", "SELECT tailrace.reject_schedule('a', :id, 'x')", "SELECT tailrace.adopt_schedule('a', 'a', '@daily', NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'starting')", "SELECT tailrace.due_schedules('{}', true)", "SELECT tailrace.settle_schedules(true)", "SELECT tailrace.measure_schedules(1)", "SELECT tailrace.rewind_schedules()")),
             Map.entry(
                     "Read the key that signs messages",

@@ -1,5 +1,6 @@
 package io.tailrace.system.deployment;
 
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -115,6 +116,25 @@ class ServerSettingsTest {
             for (int i = 0; i < 10; i++) {
                 assertNoSessionSettingsLeaked(pooled);
             }
+        } finally {
+            pooler.destroyForcibly();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void limitsWorkThroughPooler(Stack stack, @TempDir Path directory) throws Exception {
+        Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
+        int port = LocalPorts.findFree();
+        Process pooler = startPgBouncer(stack, directory, port);
+        try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
+            stack.execute("ALTER ROLE " + stack.namespace() + " RESET idle_session_timeout");
+            migrate(pipeline.config());
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE)
+                    .configure(settings -> settings.section("limits.all", Map.of("commands", List.of("*"), "max-running", 1, "rate", "5/s")));
+
+            runWorkload(stack, withPort(pipeline, port).start(PipelineStage.EXECUTOR));
+            assertNoSessionSettingsLeaked(pipeline.config());
         } finally {
             pooler.destroyForcibly();
         }

@@ -44,7 +44,8 @@ class ReferencePagesTest {
             "run_schedule_now",
             "drop_schedule",
             "list_schedules",
-            "list_occurrences");
+            "list_occurrences",
+            "list_limits");
 
     private static final String PARAMETERS = """
             SELECT string_agg(format(CASE WHEN parameter_default IS NULL THEN '`%s %s`' ELSE '[`%s %s`]' END,

@@ -1,0 +1,255 @@
+package io.tailrace.executor.limit;
+
+import io.tailrace.executor.claim.PermitTable.Answer;
+import io.tailrace.executor.claim.PermitTable.Ask;
+import io.tailrace.executor.limit.LimitRules.BucketId;
+import java.util.Comparator;
+import java.time.Duration;
+import io.tailrace.contract.config.LimitConfig;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import io.tailrace.executor.queue.Scope;
+import java.util.Set;
+
+/**
+ * Decides which row gets the permits that this executor has borrowed, and how many it asks for. It has neither threads
+ * nor a database; {@link PermitKeeper} carries its asks there.
+ *
+ * <p>A row takes a permit of all its buckets or of none. If it is refused, its scope waits in one line with the others,
+ * and a permit that becomes free goes to the oldest that can use it. Thread-safe.
+ */
+final class Limiter {
+
+    /** Permits are valid this long after the last answered sync was sent. {@code reclaim_permits} waits as long. */
+    private static final long TERM_NANOS = Duration.ofSeconds(1).toNanos();
+
+    /** A refused row asks again after this time, and may then be parked. */
+    static final Duration SUSPENSION = Duration.ofSeconds(1);
+
+    /** How long a scope that is not suspended keeps its place, or its offer, without asking. */
+    private static final long GRACE_NANOS = Duration.ofMillis(250).toNanos();
+
+    /** Bounds the time for which one sync keeps the other executors waiting. */
+    static final int MAX_ASKS = 200;
+
+    /** Carries out the decisions. It is called under the limiter's lock, so that no resumption overtakes its suspension. */
+    interface Effects {
+
+        void suspend(Scope scope);
+
+        /** Lets one row of the scope ask, if it is suspended. */
+        void allowOne(Scope scope);
+
+        void resume(Scope scope);
+
+        void syncSoon();
+
+        void onWait(LimitConfig limit);
+    }
+
+    /** One call of the database. */
+    record Sync(List<Ask> asks, long sentAtNanos) {}
+
+    final LimitRules rules;
+    private final Effects effects;
+    private final LongSupplier nanoTime;
+    private final Map<String, Bucket> buckets = new LinkedHashMap<>();
+
+    /** Oldest first. */
+    private final Map<Scope.OfOrigin, Waiter> waiters = new LinkedHashMap<>();
+
+    private Set<String> contested = Set.of();
+
+    /** Rises whenever the permits have run out, which voids those that are taken and not started. */
+    private long term;
+
+    private OptionalLong termEnd = OptionalLong.empty();
+
+    Limiter(LimitRules rules, Effects effects, LongSupplier nanoTime) {
+        this.rules = rules;
+        this.effects = effects;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Decides on the next row of a scope whose name is limited. */
+    synchronized Admission admit(Scope.OfOrigin scope, boolean mayPark) {
+        long now = checkTerm();
+        Waiter waiter = waiters.get(scope);
+        if (waiter == null) {
+            List<BucketId> ids = rules.bucketsOf(scope.flow());
+            waiter = new Waiter(ids.stream().map(id -> bucket(id, now)).toList(), now);
+            if (!waiter.lineUp(now)) {
+                return admitted(scope, take(ids, now));
+            }
+            waiters.put(scope, waiter);
+            effects.onWait(waiter.blocker().id.bound().limit());
+            if (!waiter.blocker().isExhausted()) {
+                effects.syncSoon();
+            }
+        }
+        Permit offer = waiter.offer;
+        if (offer != null) {
+            waiters.remove(scope);
+            return admitted(scope, offer);
+        }
+        Bucket blocker = waiter.blocker();
+        if (mayPark && blocker.isExhausted() && blocker.hasLastingShortage(now)) {
+            waiter.expiresAt = now + GRACE_NANOS;
+            effects.resume(scope);
+            return new Admission.Park(blocker.id.bound().limit());
+        }
+        waiter.expiresAt = now + 2 * SUSPENSION.toNanos();
+        effects.suspend(scope);
+        return new Admission.Wait(blocker.id.bound().limit());
+    }
+
+    /** Without a free permit only one further row asks, to join the line. All others would take a worker in vain. */
+    private Permit admitted(Scope scope, Permit permit) {
+        if (permit.held.stream().allMatch(Bucket::isFree)) {
+            effects.resume(scope);
+        } else {
+            effects.allowOne(scope);
+        }
+        return permit;
+    }
+
+    private Permit take(List<BucketId> ids, long now) {
+        Permit permit = new Permit(this);
+        permit.next = ids;
+        add(permit, ids.stream().map(id -> bucket(id, now)).toList());
+        return permit;
+    }
+
+    private void add(Permit permit, List<Bucket> free) {
+        if (permit.held.isEmpty()) {
+            permit.term = term;
+        }
+        free.forEach(Bucket::take);
+        permit.held.addAll(free);
+    }
+
+    synchronized boolean extend(Permit permit) {
+        long now = checkTerm();
+        List<Bucket> missing = permit.next.stream().map(id -> bucket(id, now)).filter(bucket -> !permit.held.contains(bucket)).toList();
+        boolean isFree = missing.stream().allMatch(Bucket::isFree);
+        if (isFree) {
+            add(permit, missing);
+        } else {
+ missing.forEach(Bucket::wantSpare);
+}
+        return isFree;
+    }
+
+    synchronized boolean start(Permit permit) {
+        long now = checkTerm();
+        List<Bucket> needed = permit.next.stream().map(id -> bucket(id, now)).toList();
+        if (permit.term != term || !permit.held.containsAll(needed)) {
+            return false;
+        }
+        for (Bucket bucket : needed) {
+            if (bucket.id.bound().isRate()) {
+                bucket.spend();
+                permit.held.remove(bucket);
+            }
+        }
+        return true;
+    }
+
+    synchronized void release(Permit permit) {
+        boolean isAwaited = permit.held.stream().anyMatch(Bucket::blocksWaiter);
+        giveBack(permit);
+        if (isAwaited) {
+            deal();
+        }
+    }
+
+    private void giveBack(Permit permit) {
+        for (Bucket bucket : permit.held) {
+            if (bucket.giveBack()) {
+                effects.syncSoon();
+            }
+        }
+        permit.held.clear();
+    }
+
+    /** Forms the line anew, and makes an offer to each waiter that can run. */
+    private void deal() {
+        long now = checkTerm();
+        for (Bucket bucket : buckets.values()) {
+            bucket.age(now);
+            bucket.clearWaiters();
+        }
+        waiters.forEach((scope, waiter) -> {
+            if (waiter.offer == null && !waiter.lineUp(now)) {
+                waiter.offer = take(rules.bucketsOf(scope.flow()), now);
+                waiter.expiresAt = now + GRACE_NANOS;
+                effects.allowOne(scope);
+            }
+        });
+    }
+
+    /** Returns what to ask the database now. The previous sync must have been answered or have failed. */
+    synchronized Sync nextSync() {
+        long now = checkTerm();
+        dropWaiters(waiter -> now - waiter.expiresAt > 0);
+        deal();
+        buckets.values().removeIf(Bucket::isUnused);
+        List<Bucket> due = buckets.values().stream()
+                .filter(bucket -> bucket.isDueToAsk(contested.contains(bucket.id.text()), now))
+                .sorted(Comparator.comparing((Bucket bucket) -> bucket.id.bound().limit().perTenant()).thenComparingLong(bucket -> bucket.askedAt() - now))
+                .limit(MAX_ASKS)
+                .toList();
+        return new Sync(due.stream().map(bucket -> bucket.ask(now)).toList(), now);
+    }
+
+    /** Returns the asks that give everything back, once the workers have stopped. */
+    synchronized Sync lastSync() {
+        dropWaiters(any -> true);
+        buckets.values().forEach(Bucket::giveUpSpares);
+        return nextSync();
+    }
+
+    private void dropWaiters(Predicate<Waiter> isGone) {
+        for (Waiter waiter : waiters.values()) {
+            Permit offer = waiter.offer;
+            if (offer != null && isGone.test(waiter)) {
+                giveBack(offer);
+            }
+        }
+        waiters.values().removeIf(isGone);
+    }
+
+    synchronized void onAnswer(Sync sync, Answer answer) {
+        checkTerm();
+        for (Ask ask : sync.asks()) {
+            Objects.requireNonNull(buckets.get(ask.bucket())).onAnswer(ask, answer.granted().getOrDefault(ask.bucket(), 0));
+        }
+        contested = answer.contested();
+        termEnd = OptionalLong.of(sync.sentAtNanos() + TERM_NANOS);
+        deal();
+    }
+
+    synchronized boolean isIdle() {
+        return buckets.isEmpty();
+    }
+
+    /** Ends the term if it has run out, and returns the time. */
+    private long checkTerm() {
+        long now = nanoTime.getAsLong();
+        if (termEnd.isPresent() && now - termEnd.getAsLong() >= 0) {
+            termEnd = OptionalLong.empty();
+            term++;
+            buckets.values().forEach(Bucket::onTermEnded);
+        }
+        return now;
+    }
+
+    private Bucket bucket(BucketId id, long now) {
+        return buckets.computeIfAbsent(id.text(), text -> new Bucket(id, now));
+    }
+}

@@ -1,0 +1,148 @@
+package io.tailrace.executor.limit;
+
+import io.tailrace.contract.StopSignal;
+import io.tailrace.postgres.AdvisoryLocks;
+import java.sql.Connection;
+import java.time.Duration;
+import io.tailrace.contract.Health;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
+import io.tailrace.executor.claim.PermitTable;
+import java.sql.SQLException;
+import io.tailrace.contract.SafeText;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import io.tailrace.contract.config.SourceConfig;
+import java.util.UUID;
+
+/**
+ * Syncs a {@link Limiter} with the database. It has a session of its own, because workers can exhaust the pool, and
+ * because the session's advisory lock shows that this executor is alive. One thread uses it; any may read its health.
+ *
+ * <table>
+ * <caption>Crash points</caption>
+ * <tr><th>event</th><th>result</th></tr>
+ * <tr><td>the process dies</td><td>others get its permits after a second; those of a rate count as spent</td></tr>
+ * <tr><td>it freezes, or its host vanishes</td><td>the same, once the server has ended the idle session</td></tr>
+ * <tr><td>an answer is lost</td><td>starts are counted twice</td></tr>
+ * <tr><td>it has no session for over a second</td><td>it starts nothing, but others no longer count its runs</td></tr>
+ * </table>
+ */
+final class PermitKeeper {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PermitKeeper.class);
+
+    /** The database is called this often even without asks, to renew the permits and to learn who else needs them. */
+    static final Duration HEARTBEAT = Duration.ofMillis(100);
+
+    private static final Duration MIN_REST = Duration.ofMillis(5);
+    private static final Duration BUSY_PAUSE = Duration.ofMillis(15);
+    private static final Duration IDLE_PAUSE = Duration.ofMillis(500);
+    private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
+    private static final int FAILURES_TO_REPORT = 10;
+
+    private final UUID executor = UUID.randomUUID();
+    private final Sessions sessions;
+    private final PermitTable table;
+    private final Limiter limiter;
+    private final Duration longestRun;
+
+    private @Nullable Connection session;
+    private long generation;
+    private boolean hasPresence;
+    private long syncedAtNanos = System.nanoTime() - HEARTBEAT.toNanos();
+    private int failures;
+    private volatile Health health = Health.ready();
+
+    /** @param longestRun how long a run can last after its executor has fallen silent */
+    PermitKeeper(SourceConfig source, PermitTable table, Limiter limiter, Duration longestRun) {
+        this.sessions = Sessions.of(source, SessionPurpose.WORKER).named("tailrace limits").socketTimeout(SOCKET_TIMEOUT);
+        this.table = table;
+        this.limiter = limiter;
+        this.longestRun = longestRun;
+    }
+
+    /** Syncs if that is due, and returns the pause before the next step. */
+    Duration step(StopSignal stop) {
+        long start = System.nanoTime();
+        try {
+            sync(connect());
+        } catch (SQLException error) {
+            disconnect();
+            onFailure(error);
+            stop.sleep(HEARTBEAT);
+            return Duration.ZERO;
+        }
+        // Unlike the pause, no waiting row ends this. It leaves the database's lock to the other executors.
+        stop.sleep(Duration.ofNanos(Math.min(HEARTBEAT.toNanos(), Math.max(MIN_REST.toNanos(), System.nanoTime() - start))));
+        return limiter.isIdle() ? IDLE_PAUSE : BUSY_PAUSE;
+    }
+
+    private void sync(Connection connection) throws SQLException {
+        Limiter.Sync sync = limiter.nextSync();
+        if (sync.asks().isEmpty() && sync.sentAtNanos() - syncedAtNanos < HEARTBEAT.toNanos()) {
+            return;
+        }
+        // A former session may still have the lock, or another executor tests it. Syncing without it is safe.
+        hasPresence = hasPresence || PermitTable.tryLockPresence(connection, executor);
+        limiter.onAnswer(sync, table.sync(connection, executor, generation, sync.asks()));
+        syncedAtNanos = sync.sentAtNanos();
+        failures = 0;
+        if (!health.isReady()) {
+            health = Health.ready();
+            LOG.info("The database counts runs for the limits again; limited names continue");
+        }
+    }
+
+    private void onFailure(SQLException error) {
+        LOG.debug("Failed to sync the permits of the limits; will retry", error);
+        if (++failures == FAILURES_TO_REPORT) {
+            String cause = SafeText.singleLine(String.valueOf(error.getMessage()));
+            health = new Health(Health.State.WAITING, "the database cannot count runs for the limits: " + cause);
+            LOG.warn("Limited names wait, because the database cannot count their runs: {}", cause);
+        }
+    }
+
+    Health health() {
+        return health;
+    }
+
+    private Connection connect() throws SQLException {
+        Connection connection = session;
+        if (connection == null) {
+            connection = sessions.open();
+            session = connection;
+            generation++;
+            AdvisoryLocks.expireAfter(connection, longestRun.plusSeconds(2));
+        }
+        return connection;
+    }
+
+    /** Gives the permits back, once the workers have stopped. */
+    void finish() {
+        Connection connection = session;
+        try {
+            if (connection != null) {
+                table.sync(connection, executor, generation, limiter.lastSync().asks());
+            }
+        } catch (SQLException error) {
+            LOG.debug("Failed to return the permits of the limits; other executors will reclaim them", error);
+        } finally {
+            disconnect();
+        }
+    }
+
+    private void disconnect() {
+        Connection connection = session;
+        session = null;
+        hasPresence = false;
+        try {
+            if (connection != null) {
+                connection.close();
+            }
+        } catch (SQLException error) {
+            LOG.debug("The session for the limits had already ended", error);
+        }
+    }
+}

@@ -1,0 +1,254 @@
+package io.tailrace.executor.limit;
+
+import io.tailrace.executor.claim.PermitTable.Answer;
+import io.tailrace.executor.claim.PermitTable.Ask;
+import java.util.stream.Collectors;
+import java.time.Duration;
+import io.tailrace.executor.queue.Flow;
+import java.util.function.Function;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.stream.IntStream;
+import io.tailrace.contract.config.LimitConfig;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import io.tailrace.executor.queue.Scope;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import java.util.concurrent.TimeUnit;
+import io.tailrace.contract.name.Topics;
+import static org.assertj.core.api.Assertions.assertThat;
+import static io.tailrace.executor.limit.TestLimits.perTenant;
+import static io.tailrace.executor.limit.TestLimits.rate;
+import static io.tailrace.executor.limit.TestLimits.running;
+
+/** Tests one executor's decisions in simulated time. Unless a test says otherwise, it is granted all that it wants. */
+class LimiterTest {
+
+    private static final Scope.OfOrigin A = scope("a", null);
+    private static final Scope.OfOrigin B = scope("b", null);
+    private static final Scope.OfOrigin BOTH = scope("both", null);
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final Set<Scope> suspended = new HashSet<>();
+    private long millis;
+    private Limiter limiter = limiterOf(running("one", 1, "*"));
+
+    @Test
+    void flowsTakeTurnsAndNoneOvertakes() {
+        Permit first = obtain(A);
+        assertWaits(B);
+        assertWaits(BOTH);
+        first.release();
+
+        assertThat(suspended).containsExactly(BOTH);
+        assertWaits(A);
+        permit(B).release();
+        assertWaits(A);
+        permit(BOTH).release();
+        assertThat(permit(A).start()).isTrue();
+    }
+
+    @Test
+    void offerToRevokedRowPassesOn() {
+        Permit first = obtain(A);
+        assertWaits(B);
+        assertWaits(A);
+        first.release();
+        pass(300);
+
+        assertThat(permit(A).start()).isTrue();
+    }
+
+    @Test
+    void tenantAtItsLimitClaimsNothingOfTheCommonOne() {
+        limiter = limiterOf(running("all", 2, "*"), perTenant(running("each", 1, "*")));
+        obtain(scope("a", "hangs"));
+        assertWaits(scope("b", "hangs"));
+
+        assertThat(obtain(scope("a", "other")).start()).isTrue();
+    }
+
+    /** The two buckets are never free at the same moment. */
+    @Test
+    void rowUnderTwoBusyLimitsGetsItsTurn() {
+        limiter = limiterOf(running("x", 1, "a", "both"), running("y", 1, "b", "both"));
+        Map<Scope.OfOrigin, Permit> runs = new HashMap<>(Map.of(A, obtain(A), B, obtain(B)));
+        for (int step = 0; step < 100 && !runs.containsKey(BOTH); step++) {
+            if (step % 5 == 0) {
+                Optional.ofNullable(runs.remove(step % 10 == 0 ? A : B)).ifPresent(Permit::release);
+            }
+            for (Scope.OfOrigin scope : List.of(A, B, BOTH)) {
+                if (limiter.admit(scope, false) instanceof Permit permit) {
+                    runs.put(scope, permit);
+                }
+            }
+            pass(20);
+        }
+
+        assertThat(runs).containsOnlyKeys(BOTH);
+    }
+
+    @Test
+    void longWaitForOneLimitDoesNotIdleAnother() {
+        limiter = limiterOf(running("x", 1, "a", "both"), running("y", 1, "b", "both"));
+        obtain(B);
+        Permit brief = obtain(A);
+        assertWaits(BOTH);
+        pass(100);
+        brief.release();
+        pass(120);
+
+        assertThat(permit(A).start()).isTrue();
+    }
+
+    @Test
+    void startDuringSyncUsesPartOfItsGrantAndIsReportedUntilAnswered() {
+        limiter = limiterOf(rate("two", 2, HOUR, "*"));
+        Permit permit = obtain(A);
+        Limiter.Sync sync = limiter.nextSync();
+        assertThat(permit.start()).isTrue();
+        permit.release();
+        limiter.onAnswer(sync, new Answer(Map.of("two/rate", 1), Set.of()));
+
+        assertWaits(A);
+        assertThat(limiter.nextSync().asks()).extracting(Ask::starts).containsExactly(1);
+        assertThat(sync(ask -> 0)).extracting(Ask::starts).containsExactly(1);
+        assertThat(sync(ask -> 0)).extracting(Ask::starts).containsExactly(0);
+    }
+
+    @Test
+    void gapBetweenSyncsVoidsPermitsAndReportsRunsAgain() {
+        limiter = limiterOf(running("two", 2, "*"));
+        Permit unstarted = obtain(A);
+        pass(200);
+        millis += 1000;
+
+        assertWaits(B);
+        assertThat(sync(Ask::want)).extracting(Ask::held).containsExactly(1);
+        assertThat(unstarted.start()).isFalse();
+        assertThat(permit(B).start()).isTrue();
+    }
+
+    @Test
+    void permitThatOthersNeedIsReportedUntilItsRunEnds() {
+        Permit permit = obtain(A);
+        pass(400);
+        Limiter.Sync quiet = limiter.nextSync();
+        assertThat(quiet.asks()).isEmpty();
+        limiter.onAnswer(quiet, new Answer(Map.of(), Set.of("one/running")));
+        sync(ask -> 0);
+        assertWaits(B);
+
+        assertThat(sync(ask -> 0)).extracting(Ask::held).containsExactly(1);
+        permit.release();
+        assertWaits(B);
+        assertThat(sync(ask -> 0)).extracting(Ask::held).containsExactly(0);
+    }
+
+    @Test
+    void parksOnlyForLastingLackOfStock() {
+        assertWaits(A);
+        millis += 500;
+        assertThat(limiter.admit(A, true)).as("no answer yet").isInstanceOf(Admission.Wait.class);
+        sync(Ask::want);
+        permit(A);
+        pass(200);
+        assertThat(limiter.admit(B, true)).as("too brief").isInstanceOf(Admission.Wait.class);
+        pass(300);
+
+        assertWaits(B);
+        assertThat(limiter.admit(B, true)).isInstanceOf(Admission.Park.class);
+        assertThat(suspended).isEmpty();
+    }
+
+    @Test
+    void limitThatDoesNotBindRefusesOnlyTheFirstRow() {
+        limiter = limiterOf(running("wide", 100, "*"), rate("fast", 1000, Duration.ofSeconds(1), "*"));
+        obtain(A).release();
+        for (int row = 0; row < 200; row++) {
+            pass(20);
+            Permit permit = permit(A);
+            assertThat(permit.start()).isTrue();
+            permit.release();
+        }
+    }
+
+    @Test
+    void manyTenantsAreAskedForInPartsAndForgotten() {
+        limiter = limiterOf(perTenant(running("each", 1, "*")));
+        List<Scope.OfOrigin> tenants = IntStream.range(0, 500).mapToObj(n -> scope("a", n + "\0" + "x".repeat(100))).toList();
+        tenants.forEach(this::assertWaits);
+        millis++;
+
+        assertThat(sync(Ask::want)).hasSize(Limiter.MAX_ASKS).allSatisfy(ask -> assertThat(ask.bucket()).doesNotContain("\0").hasSizeLessThan(100));
+        pass(40);
+        tenants.forEach(tenant -> permit(tenant).release());
+        pass(3000);
+        assertThat(limiter.isIdle()).isTrue();
+    }
+
+    private Permit obtain(Scope.OfOrigin scope) {
+        assertWaits(scope);
+        sync(Ask::want);
+        return permit(scope);
+    }
+
+    private Permit permit(Scope.OfOrigin scope) {
+        Admission admission = limiter.admit(scope, false);
+        assertThat(admission).as("%s at %s ms", scope, millis).isInstanceOf(Permit.class);
+        return (Permit) admission;
+    }
+
+    private void assertWaits(Scope.OfOrigin scope) {
+        assertThat(limiter.admit(scope, false)).isInstanceOf(Admission.Wait.class);
+        assertThat(suspended).contains(scope);
+    }
+
+    private List<Ask> sync(Function<Ask, Integer> grant) {
+        Limiter.Sync sync = limiter.nextSync();
+        limiter.onAnswer(sync, new Answer(sync.asks().stream().collect(Collectors.toMap(Ask::bucket, grant)), Set.of()));
+        return sync.asks();
+    }
+
+    private void pass(int time) {
+        for (int passed = 0; passed < time; passed += 20) {
+            millis += 20;
+            sync(Ask::want);
+        }
+    }
+
+    private static Scope.OfOrigin scope(String name, @Nullable String tenant) {
+        return new Scope.OfOrigin(new Flow(name, tenant), false);
+    }
+
+    private Limiter limiterOf(LimitConfig... limits) {
+        return new Limiter(new LimitRules(List.of(limits), Topics.COMMANDS), new Suspensions(), () -> TimeUnit.MILLISECONDS.toNanos(millis));
+    }
+
+    private final class Suspensions implements Limiter.Effects {
+
+        @Override
+        public void suspend(Scope scope) {
+            suspended.add(scope);
+        }
+
+        @Override
+        public void allowOne(Scope scope) {
+            suspended.remove(scope);
+        }
+
+        @Override
+        public void resume(Scope scope) {
+            suspended.remove(scope);
+        }
+
+        @Override
+        public void syncSoon() {}
+
+        @Override
+        public void onWait(LimitConfig limit) {}
+    }
+}

@@ -1,0 +1,53 @@
+package io.tailrace.contract.config;
+
+import org.junit.jupiter.params.provider.CsvSource;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+class LimitsReaderTest {
+
+    @Test
+    void readsLimitsAndKeepsThemInCopies() {
+        TailraceConfig config = ConfigFixture.read(ConfigFixture.minimalWith(
+                "subscriptions.mailer.events", List.of("order.*"),
+                "limits.mail", Map.of("subscription", "mailer", "rate", "10/30s", "per", "tenant"),
+                "limits.partner", Map.of("commands", List.of("partner.*", "call"), "max-running", 20, "rate", "5/s")));
+
+        assertThat(config.limits()).map(limit -> limit.channel() + limit.names() + limit.describe())
+                .containsExactly("mailer[*]rate 10/30s per tenant", "commands[partner.*, call]max-running 20, rate 5/s");
+        assertThat(List.of("partner.a", "call", "call.v2", "call.verify", "partner")).filteredOn(config.limits().get(1)::matches).containsExactly("partner.a", "call", "call.v2");
+        assertThat(config.of(config.source()).with(config.executor()).subscribing(config.subscriptions()).scheduling(List.of())).isEqualTo(config);
+        assertThat(IneffectiveSettings.find(config, Set.of("partners.a", "call"))).singleElement().asString().contains("limits.partner", "did you mean partners.*");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a, rate, 5, such as 5/s",
+        "a, rate, 0.5/s, whole number",
+        "a, rate, 0/s, pause it",
+        "a, rate, 5/2d, 100ms to 1d",
+        "a, rate, 5/ms, 100ms to 1d",
+        "a, max-running, 0, must be 1 to",
+        "a, per, tenant, limits nothing",
+        "a, per, key, must be one of [tenant]",
+        "a, subscription, mailer, a limit for each",
+        "a/b, rate, 5/s, invalid limit name"
+    })
+    void refusesWithCause(String name, String key, String value, String problem) {
+        assertThat(problems(name, Map.of("commands", List.of("*"), key, value))).contains(problem);
+    }
+
+    @Test
+    void needsKnownChannel() {
+        assertThat(problems("a", Map.of("rate", "5/s"))).contains("set commands or subscription");
+        assertThat(problems("a", Map.of("rate", "5/s", "subscription", "mailer"))).contains("configured subscriptions");
+    }
+
+    private static String problems(String name, Map<String, Object> keys) {
+        return String.join("\n", ConfigFixture.problems(ConfigFixture.minimalWith("limits." + name, keys)));
+    }
+}
