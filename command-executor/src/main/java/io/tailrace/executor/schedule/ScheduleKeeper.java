@@ -1,6 +1,6 @@
 package io.tailrace.executor.schedule;
 
-import io.tailrace.executor.claim.ScheduleTable;
+import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.SafeText;
@@ -8,10 +8,11 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.schedule.SchedulePlan;
-import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.claim.ScheduleTable;
 import io.tailrace.executor.claim.ScheduleTable.Adoption;
 import io.tailrace.executor.claim.ScheduleTable.Row;
 import io.tailrace.executor.claim.ScheduleTable.Standing;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.postgres.ScheduleSql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -60,12 +61,18 @@ public final class ScheduleKeeper implements AutoCloseable {
     /** Bounds the payloads in memory, and the age of a snapshot. */
     private static final int BATCH_SIZE = 100;
 
+    private static final String READ_ONLY = "25006";
+    private static final String LOCKED = "55P03";
+
     private final SourceConfig source;
     private final List<Schedule> declared;
     private final DataSource pool;
     private final ScheduleMetrics metrics;
     private final LongSupplier nanoTime;
-    private final BackgroundLoop loop = BackgroundLoop.paced("tailrace-executor-schedules", FAILURE_PAUSE, this::poll,
+    private final BackgroundLoop loop = BackgroundLoop.paced(
+            "tailrace-executor-schedules",
+            FAILURE_PAUSE,
+            this::poll,
             bug -> LOG.error("Unexpected error while advancing schedules; will retry", bug));
 
     /** The last answer to each declaration. Until it has one, the stored definition may be outdated, and is not advanced. */
@@ -86,7 +93,12 @@ public final class ScheduleKeeper implements AutoCloseable {
         this(config.source(), DeclaredSchedules.of(config, handlers), pool, registry, System::nanoTime);
     }
 
-    ScheduleKeeper(SourceConfig source, List<Schedule> declared, DataSource pool, MeterRegistry registry, LongSupplier nanoTime) {
+    ScheduleKeeper(
+            SourceConfig source,
+            List<Schedule> declared,
+            DataSource pool,
+            MeterRegistry registry,
+            LongSupplier nanoTime) {
         this.source = source;
         this.declared = declared;
         this.pool = pool;
@@ -122,6 +134,10 @@ public final class ScheduleKeeper implements AutoCloseable {
             return pause;
         } catch (SQLException e) {
             reachableSinceNanos = nanoTime.getAsLong();
+            if (READ_ONLY.equals(e.getSQLState()) && pool instanceof HikariDataSource hikari) {
+                // Only a new session reaches the new primary. Workers may not notice, because no command is inserted.
+                hikari.getHikariPoolMXBean().softEvictConnections();
+            }
             return reportFailure(e);
         }
     }
@@ -139,7 +155,8 @@ public final class ScheduleKeeper implements AutoCloseable {
         if (reviews) {
             review(table);
         }
-        // The lock may be that of a keeper that only settles the row. One early poll keeps the instant from being missed.
+        // The lock may be that of a keeper that only settles the row. One early poll keeps the instant from being
+        // missed.
         pollsEarly = !advancedAll && !pollsEarly;
         // At most a second, even if the clock was set back meanwhile.
         long millis = Math.min(1000, Duration.between(table.now(), nextSecond).toMillis() + 1);
@@ -148,7 +165,10 @@ public final class ScheduleKeeper implements AutoCloseable {
 
     private void review(ScheduleTable table) throws SQLException {
         for (String name : table.rewind()) {
-            LOG.warn("Schedule {} was over a day ahead of the database's clock, and now counts from the present: source={}", name, source.name());
+            LOG.warn(
+                    "Schedule {} was over a day ahead of the database's clock, and now counts from the present: source={}",
+                    name,
+                    source.name());
         }
         Map<String, ScheduleTable.Measure> measures = table.measure(ScheduleMetrics.MAX_SCHEDULES);
         metrics.update(measures);
@@ -161,7 +181,10 @@ public final class ScheduleKeeper implements AutoCloseable {
         try {
             adoption = table.adopt(schedule, standing(schedule));
         } catch (SQLException e) {
-            reportOrThrow(table, schedule.name(), e);
+            // Another keeper's slow commit can outlast the short wait for the lock. The next review confirms again.
+            if (!LOCKED.equals(e.getSQLState()) || !adoptions.containsKey(schedule.name())) {
+                reportOrThrow(table, schedule.name(), e);
+            }
             return;
         }
         Adoption before = adoptions.put(schedule.name(), adoption);
@@ -169,11 +192,26 @@ public final class ScheduleKeeper implements AutoCloseable {
             return;
         }
         switch (adoption) {
-            case OVERRULED -> LOG.warn("Another executor declares schedule {} differently; its definition applies until about 90 s after"
-                    + " the last such executor has stopped: source={}", schedule.name(), source.name());
-            case TAKEN_OVER -> LOG.warn("Schedule {} was declared in SQL; this executor's definition has replaced it: source={}", schedule.name(), source.name());
-            case CREATED, CHANGED, UNCHANGED -> LOG.info("Declared schedule {}; next={} source={}", schedule,
-                    schedule.timing().next(table.now()).map(Instant::toString).orElse("never"), source.name());
+            case OVERRULED ->
+                LOG.warn(
+                        "Another executor declares schedule {} differently; its definition applies until about 90 s after"
+                                + " the last such executor has stopped: source={}",
+                        schedule.name(),
+                        source.name());
+            case TAKEN_OVER ->
+                LOG.warn(
+                        "Schedule {} was declared in SQL; this executor's definition has replaced it: source={}",
+                        schedule.name(),
+                        source.name());
+            case CREATED, CHANGED, UNCHANGED ->
+                LOG.info(
+                        "Declared schedule {}; next={} source={}",
+                        schedule,
+                        schedule.timing()
+                                .next(table.now())
+                                .map(Instant::toString)
+                                .orElse("never"),
+                        source.name());
         }
     }
 
@@ -208,12 +246,17 @@ public final class ScheduleKeeper implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             if (!row.rejected()) {
                 table.reject(row, String.valueOf(e.getMessage()));
-                LOG.error("Schedule {} is invalid, and inserts no commands until it is declared correctly: source={} {}", row.definition().name(), source.name(), e.getMessage());
+                LOG.error(
+                        "Schedule {} is invalid, and inserts no commands until it is declared correctly: source={} {}",
+                        row.definition().name(),
+                        source.name(),
+                        SafeText.singleLine(String.valueOf(e.getMessage())));
             }
             return true;
         }
         SchedulePlan plan = SchedulePlan.of(schedule, row.countedFrom(), row.cursor(), row.pending(), row.readAt());
-        boolean changesNothing = !row.rejected() && row.cursor().isPresent() && plan.next().equals(row.cursor());
+        boolean changesNothing =
+                !row.rejected() && row.cursor().isPresent() && plan.next().equals(row.cursor());
         return changesNothing || table.advance(row, plan);
     }
 
@@ -223,7 +266,11 @@ public final class ScheduleKeeper implements AutoCloseable {
             throw error;
         }
         if (failingSchedules.add(name)) {
-            LOG.warn("Failed to declare or advance schedule {}; will retry: source={} {}", name, source.name(), describe(error));
+            LOG.warn(
+                    "Failed to declare or advance schedule {}; will retry: source={} {}",
+                    name,
+                    source.name(),
+                    describe(error));
         }
     }
 
@@ -246,6 +293,8 @@ public final class ScheduleKeeper implements AutoCloseable {
 
     /** Only the first line, because the detail may quote a payload. */
     private static String describe(SQLException error) {
-        return "sqlState=" + error.getSQLState() + " " + SafeText.singleLine(String.valueOf(error.getMessage()).lines().findFirst().orElse(""));
+        return "sqlState=" + error.getSQLState() + " "
+                + SafeText.singleLine(
+                        String.valueOf(error.getMessage()).lines().findFirst().orElse(""));
     }
 }

@@ -1,8 +1,8 @@
 package io.tailrace.contract.config;
 
-import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.schedule.Schedule;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

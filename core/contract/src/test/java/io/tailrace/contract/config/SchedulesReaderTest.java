@@ -15,11 +15,21 @@ class SchedulesReaderTest {
 
     @Test
     void readsEveryKeyAndCopiesKeepIt() {
-        TailraceConfig config = ConfigFixture.read(with("cron=0 2 * * *;zone=Europe/Berlin;key=k;payload=[7];tenant-id=t;missed=all;overlap=allow;source=shop"));
+        TailraceConfig config = ConfigFixture.read(
+                with(
+                        "cron=0 2 * * *;zone=Europe/Berlin;key=k;payload=[7];tenant-id=t;missed=all;overlap=allow;source=shop"));
 
-        assertThat(config.of(config.source()).with(config.router()).subscribing(List.of()).schedules())
+        assertThat(config.of(config.source())
+                        .with(config.router())
+                        .subscribing(List.of())
+                        .schedules())
                 .containsExactly(Schedule.cron("report", "reports.nightly", "0 2 * * *", ZoneId.of("Europe/Berlin"))
-                        .key("k").json("[7]").tenantId("t").missed(Schedule.Missed.ALL).overlap(Schedule.Overlap.ALLOW).source("shop"));
+                        .key("k")
+                        .json("[7]")
+                        .tenantId("t")
+                        .missed(Schedule.Missed.ALL)
+                        .overlap(Schedule.Overlap.ALLOW)
+                        .source("shop"));
     }
 
     @ParameterizedTest
@@ -30,12 +40,15 @@ class SchedulesReaderTest {
             cron=@daily;zone=Berlin          | such as Europe/Berlin
             every=1h;zone=UTC                | zone has no effect
             every=1h;payload={days: 7}       | payload is not JSON
-            every=1h;command=a b             | cannot be the name of a command
+            every=1h;command=a b             | the command name is invalid
             every=1h;missed=all;overlap=skip | contradicts
             every=1h;source=books            | set source to shop
             """)
     void namesTheMistake(String keys, String problem) {
-        assertThat(ConfigFixture.problems(with(keys))).singleElement().asString().contains("schedules.report", problem);
+        assertThat(ConfigFixture.problems(with(keys)))
+                .singleElement()
+                .asString()
+                .contains("schedules.report", problem);
     }
 
     private static Map<String, Object> with(String keys) {
