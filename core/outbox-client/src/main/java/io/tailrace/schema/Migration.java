@@ -1,5 +1,6 @@
 package io.tailrace.schema;
 
+import java.util.Optional;
 import io.tailrace.contract.Sha256;
 import java.util.List;
 import java.util.Locale;
@@ -33,6 +34,11 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     static final Migration SCHEDULES =
             versioned(15, "schedules", Scope.ALL, "recurring_command", "recurring_occurrence");
 
+    private static final Migration PERMITS = versioned(16, "permits", Scope.ALL, "limit_rule", "limit_executor", "limit_share", "limit_spent", "limit_backlog", "limit_woken");
+
+    /** The repeatable files that an existing schema gets only with a later version. */
+    private static final Map<String, Migration> INTRODUCED_BY = Map.of("R__schedules", SCHEDULES, "R__schedule_runs", SCHEDULES, "R__permits", PERMITS, "R__parking", PERMITS);
+
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
     static final List<Migration> ALL = List.of(
             versioned(1, "inbox", Scope.INBOX, "delivery"),
@@ -58,7 +64,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(14, "command_keys", Scope.ALL),
             versioned(14, "message_key", Scope.ALL, "message_key"),
             SCHEDULES,
-            versioned(16, "permits", Scope.ALL, "limit_rule", "limit_executor", "limit_share", "limit_spent", "limit_backlog", "limit_woken"),
+            PERMITS,
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
@@ -105,11 +111,11 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
                 .toList();
     }
 
-    /** Whether the function with this signature is created only after {@link #SCHEDULES}. */
-    static boolean isScheduleFunction(String signature) {
+    /** Whether the function with this signature is created only after a version that the schema still lacks. */
+    static boolean isNewFunction(String signature, MigrationHistory history) {
         String name = SqlTemplate.literal(signature.substring(0, signature.indexOf('(')));
         return ALL.stream()
-                .filter(file -> file.description().startsWith("R__schedule"))
+                .filter(file -> Optional.ofNullable(INTRODUCED_BY.get(file.description())).filter(history::needs).isPresent())
                 .anyMatch(file -> file.functionNames().contains(name));
     }
 

@@ -103,8 +103,7 @@ final class Migrator {
         List<String> foreign = new ArrayList<>(actual.functions());
         foreign.retainAll(SchemaShape.expected(scope).functions());
         if (history.has(scope)) {
-            boolean addsSchedules = history.needs(Migration.SCHEDULES);
-            foreign.removeIf(function -> !addsSchedules || !Migration.isScheduleFunction(function));
+            foreign.removeIf(function -> !Migration.isNewFunction(function, history));
         } else if (history.has(Scope.INBOX)) {
             foreign.removeAll(SchemaShape.expected(Scope.INBOX).functions());
         }

@@ -191,12 +191,13 @@ DECLARE
     change text;
 BEGIN
     FOR change IN
-        SELECT pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.sync_permits, %1$I.confirm_limit, %1$I.park_flow, %1$I.wake_limited TO %2$s',
+        SELECT pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.sync_permits(text, uuid, bigint, jsonb), %1$I.wake_limited(text), '
+                                 '%1$I.confirm_limit(text, text, text[], text, integer), %1$I.park_flow(text, text, text, text) TO %2$s',
                                  ${schema_text}, a.grantee::regrole)
           FROM pg_catalog.pg_proc f, pg_catalog.aclexplode(f.proacl) a
          WHERE f.pronamespace = home AND f.proname = 'claim_command' AND a.grantee NOT IN (0, f.proowner)
         UNION
-        SELECT pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.list_limits, %1$I.binding_limits TO %2$s', ${schema_text}, a.grantee::regrole)
+        SELECT pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.list_limits(), %1$I.binding_limits() TO %2$s', ${schema_text}, a.grantee::regrole)
           FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
          WHERE c.oid = ${command_text}::regclass AND a.privilege_type = 'SELECT' AND a.grantee NOT IN (0, c.relowner)
         UNION
