@@ -166,7 +166,8 @@ final class Bucket {
         Ask state = state(now);
         if (!state.equals(stored)) {
             changedAt = now;
-            return stored == null || isShort(now) || isContested || state.held() < stored.held() - state.starts() || now - askedAt >= REPORT_NANOS;
+            boolean isAwaited = isShort(now) || isContested || (expected > 0 && !isFree());
+ return stored == null || isAwaited || state.held() < stored.held() - state.starts() || now - askedAt >= REPORT_NANOS;
         }
         // Asks less often the longer nothing has changed, because thousands of tenants may wait.
         return (allowed < state.need() || isContested) && now - askedAt >= Math.min(MAX_POLL_NANOS, (now - changedAt) / 25);
