@@ -48,11 +48,11 @@ class ReferencePagesTest {
             "list_limits");
 
     private static final String PARAMETERS = """
-            SELECT string_agg(format(CASE WHEN parameter_default IS NULL THEN '`%s %s`' ELSE '[`%s %s`]' END,
-                                     parameter_name, p.udt_name), ', ' ORDER BY ordinal_position)
+            SELECT coalesce(string_agg(format(CASE WHEN parameter_default IS NULL THEN '`%s %s`' ELSE '[`%s %s`]' END,
+                                     parameter_name, p.udt_name), ', ' ORDER BY ordinal_position) FILTER (WHERE parameter_mode = 'IN'), 'none')
             FROM information_schema.routines JOIN information_schema.parameters p USING (specific_schema, specific_name)
-            WHERE routine_schema = 'tailrace' AND routine_name = ? AND parameter_mode = 'IN'
-            GROUP BY specific_name ORDER BY count(*) DESC
+            WHERE routine_schema = 'tailrace' AND routine_name = ?
+            GROUP BY specific_name ORDER BY count(*) FILTER (WHERE parameter_mode = 'IN') DESC
             """;
 
     /** The page leaves out repeated rows, and types that a range already shows. */
