@@ -1,8 +1,5 @@
 package io.tailrace.executor;
 
-import io.tailrace.executor.limit.LimitRules;
-import io.tailrace.executor.limit.Limits;
-import io.tailrace.executor.queue.WorkerCounts;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.BackgroundTasks;
@@ -18,9 +15,12 @@ import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.limit.LimitRules;
+import io.tailrace.executor.limit.Limits;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.pause.PauseManager;
 import io.tailrace.executor.queue.KeyedWorkerPool;
+import io.tailrace.executor.queue.WorkerCounts;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
@@ -108,19 +108,21 @@ final class ChannelWorkers implements AutoCloseable {
         closeOnStop(BackgroundTasks.start(
                 "executor-announcer", Duration.ZERO, RECORD_DEAD_LETTERS_INTERVAL, replies::recordDeadLetters));
         closeOnStop(watchdog);
-        WorkerCounts workers = WorkerCounts.of(config.executor().workers(), registered.transactions().isPresent());
+        WorkerCounts workers = WorkerCounts.of(
+                config.executor().workers(), registered.transactions().isPresent());
         KeyedWorkerPool queues = closeOnStop(new KeyedWorkerPool(workers, handlers::isExternal));
         workerPool = queues;
         DatabaseMonitor database =
                 closeOnStop(new DatabaseMonitor(config.source().name(), pool, channel.table(), queues, metrics));
         PauseManager pauses = closeOnStop(new PauseManager(config, name, pool, handlers::hasHandler, metrics));
-        Limits limits = closeOnStop(new Limits(config, name, pool, handlers::hasHandler, queues, longestLimitedRun(handlers), metrics));
+        Limits limits = closeOnStop(
+                new Limits(config, name, pool, handlers::hasHandler, queues, longestLimitedRun(handlers), metrics));
         RawPayloadLoader payloads =
                 new RawPayloadLoader(config.kafka(), config.topicNames().rawEvents());
         RowScrubber scrubber = new RowScrubber(config, metrics);
         OutcomeLog log = new OutcomeLog(handlers, metrics);
-        WorkerContext shared =
-                new WorkerContext(channel, pool, peers, payloads, scrubber, database, pauses, limits, replies, log, metrics);
+        WorkerContext shared = new WorkerContext(
+                channel, pool, peers, payloads, scrubber, database, pauses, limits, replies, log, metrics);
         context = shared;
         // Autoscalers divide this by the configured number, so it must reach that when rows wait, and never exceed it.
         metrics.registerBusyWorkers(
@@ -144,10 +146,13 @@ final class ChannelWorkers implements AutoCloseable {
         Duration lease = config.executor().externalLease();
         LimitRules rules = new LimitRules(config.limits(), name);
         Handlers all = handlers.handlers();
-        // A handler for a range of versions is listed without one, and a limit may name one. If in doubt, it is external.
-        boolean limitsExternal = Stream.concat(all.names().stream(), config.limits().stream().flatMap(limit -> limit.names().stream()))
+        // A handler for a range of versions is listed without one, and a limit may name one. If in doubt, it is
+        // external.
+        boolean limitsExternal = Stream.concat(
+                        all.names().stream(), config.limits().stream().flatMap(limit -> limit.names().stream()))
                 .filter(each -> handlers.isCommands() && rules.isLimited(each))
-                .anyMatch(each -> handlers.isExternal(each) || (all.names().contains(each) && !handlers.hasHandler(each)));
+                .anyMatch(each ->
+                        handlers.isExternal(each) || (all.names().contains(each) && !handlers.hasHandler(each)));
         return limitsExternal && lease.compareTo(transaction) > 0 ? lease : transaction;
     }
 
@@ -216,7 +221,8 @@ final class ChannelWorkers implements AutoCloseable {
     /** Joins the consumer group. Does nothing if the channel has joined or is closed. */
     synchronized void consume(ConsumerSpec consumerSpec) {
         if (startedConsumer == null && !refreshLoop.isStopped()) {
-            ExecutorConsumer consumer = closeOnStop(new ExecutorConsumer(config, consumerSpec, Objects.requireNonNull(workerPool), metrics));
+            ExecutorConsumer consumer = closeOnStop(
+                    new ExecutorConsumer(config, consumerSpec, Objects.requireNonNull(workerPool), metrics));
             consumer.start();
             startedConsumer = consumer;
         }
@@ -259,7 +265,8 @@ final class ChannelWorkers implements AutoCloseable {
         WorkerContext shared = context;
         ExecutorConsumer consumer = startedConsumer;
         if (health.isReady() && shared != null && consumer != null) {
-            health = Stream.of(shared.database().health(), shared.limits().health(), consumer.health(), watchdog.health())
+            health = Stream.of(
+                            shared.database().health(), shared.limits().health(), consumer.health(), watchdog.health())
                     .filter(each -> !each.isReady())
                     .findFirst()
                     .orElseGet(shared.log()::health);

@@ -1,12 +1,12 @@
 package io.tailrace.executor;
 
-import io.tailrace.executor.queue.WorkerCounts;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.SQLExceptionOverride;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.connection.HandlerErrorKind;
+import io.tailrace.executor.queue.WorkerCounts;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import java.sql.SQLException;
@@ -31,7 +31,8 @@ final class ExecutorPool {
         pool.setDataSource(Sessions.of(source, SessionPurpose.WORKER)
                 .socketTimeout(transactionLimit.plus(SOCKET_TIMEOUT_MARGIN))
                 .dataSource());
-        pool.setMaximumPoolSize(WorkerCounts.of(config.executor().workers(), false).connections() + 4);
+        pool.setMaximumPoolSize(
+                WorkerCounts.of(config.executor().workers(), false).connections() + 4);
         pool.setMinimumIdle(1);
         pool.setAutoCommit(false);
         pool.setConnectionTimeout(BORROW_TIMEOUT.toMillis());

@@ -1,6 +1,5 @@
 package io.tailrace.executor;
 
-import io.tailrace.executor.limit.LimitRules;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -16,6 +15,7 @@ import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.connection.ManagedConnection;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Transactions;
+import io.tailrace.executor.limit.LimitRules;
 import io.tailrace.executor.metrics.HandlerMetrics;
 import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;

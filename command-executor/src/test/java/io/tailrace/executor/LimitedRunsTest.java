@@ -1,34 +1,35 @@
 package io.tailrace.executor;
 
-import io.tailrace.executor.handler.RowContext;
-import java.util.concurrent.atomic.AtomicInteger;
-import io.tailrace.executor.handler.CommandContext;
-import io.tailrace.executor.handler.CommandHandler;
-import java.util.concurrent.ConcurrentHashMap;
-import java.sql.Connection;
-import java.util.concurrent.CountDownLatch;
-import java.time.Duration;
-import io.tailrace.executor.handler.ExternalHandler;
-import java.util.List;
-import java.util.Map;
-import io.micrometer.core.instrument.MeterRegistry;
-import org.jspecify.annotations.Nullable;
-import io.tailrace.testkit.RealParts;
-import io.tailrace.executor.handler.Result;
-import java.sql.SQLException;
-import java.util.Set;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.postgres.Sql;
-import io.tailrace.testkit.Stack;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
-import org.junit.jupiter.api.Test;
-import java.util.UUID;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static io.tailrace.executor.limit.TestLimits.perTenant;
 import static io.tailrace.executor.limit.TestLimits.rate;
 import static io.tailrace.executor.limit.TestLimits.running;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.handler.CommandContext;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.handler.RowContext;
+import io.tailrace.postgres.Sql;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 /** Tests that every way to run a handler keeps the limits. The records lack the tenant, as those of an operator do. */
 @RealParts
@@ -44,14 +45,20 @@ class LimitedRunsTest {
 
     @Test
     void twoExecutorsKeepCommonLimitAndThatOfEachTenant(Stack stack) throws Exception {
-        try (ExecutorFixture shop = ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMinutes(2)))) {
-            TailraceConfig config = shop.config.limiting(List.of(running("all", 2, "partner.*"), perTenant(running("each", 1, "partner.*"))));
+        try (ExecutorFixture shop =
+                ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMinutes(2)))) {
+            TailraceConfig config = shop.config.limiting(
+                    List.of(running("all", 2, "partner.*"), perTenant(running("each", 1, "partner.*"))));
             List<MeterRegistry> meters = List.of(new SimpleMeterRegistry(), new SimpleMeterRegistry());
-            meters.forEach(each -> shop.executor(config, each,
+            meters.forEach(each -> shop.executor(
+                    config,
+                    each,
                     EffectHandlers.handler("partner.write", this::run),
                     ExternalHandler.of("partner.call", Object.class, (payload, command) -> run(command)),
                     EffectHandlers.succeeding("free")));
-            shop.awaitUntil(() -> meters.stream().allMatch(each -> each.get("tailrace.executor.partitions").gauge().value() == 2));
+            shop.awaitUntil(() -> meters.stream()
+                    .allMatch(each ->
+                            each.get("tailrace.executor.partitions").gauge().value() == 2));
             send(shop, "partner.write", 9, null);
             send(shop, "partner.call", 9, null);
             shop.awaitUntil(() -> starts.get() >= 2 && shop.count(BINDING) > 0);
@@ -74,7 +81,11 @@ class LimitedRunsTest {
             for (String name : names) {
                 send(shop, name, 30, name.equals("fail") ? null : name);
             }
-            shop.executor(shop.config.limiting(names.stream().map(name -> rate(name, 21, Duration.ofDays(1), name)).toList()), meters,
+            shop.executor(
+                    shop.config.limiting(names.stream()
+                            .map(name -> rate(name, 21, Duration.ofDays(1), name))
+                            .toList()),
+                    meters,
                     EffectHandlers.handler("fail", command -> {
                         starts.incrementAndGet();
                         return Result.failure("declined");
@@ -84,10 +95,17 @@ class LimitedRunsTest {
                     new SharingHandler());
 
             shop.awaitCount(COMMANDS + "status = 'PENDING' AND not_before IS NULL AND turn = 0", 0);
-            shop.awaitUntil(() -> meters.find("tailrace.executor.limited").tag("action", "parked").counters().size() == names.size());
+            shop.awaitUntil(() -> meters.find("tailrace.executor.limited")
+                            .tag("action", "parked")
+                            .counters()
+                            .size()
+                    == names.size());
             assertThat(starts).hasValue(21 * names.size());
             assertThat(shop.count(COMMANDS + "attempts > 0")).isEqualTo(21);
-            assertThat(meters.find("tailrace.executor.processed").tag("outcome", "held").counters()).isEmpty();
+            assertThat(meters.find("tailrace.executor.processed")
+                            .tag("outcome", "held")
+                            .counters())
+                    .isEmpty();
             shop.awaitAllCommitted();
         }
     }
@@ -95,11 +113,18 @@ class LimitedRunsTest {
     @Test
     void limitedNameContinuesAfterLostSessionAndStopReturnsPermits(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            CommandExecutor executor = shop.executor(shop.config.limiting(List.of(running("one", 1, "*"))), new SimpleMeterRegistry(), EffectHandlers.succeeding("ship"));
+            CommandExecutor executor = shop.executor(
+                    shop.config.limiting(List.of(running("one", 1, "*"))),
+                    new SimpleMeterRegistry(),
+                    EffectHandlers.succeeding("ship"));
             shop.awaitCount("SELECT count(*) FROM tailrace.limit_executor", 1);
-            stack.execute("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'tailrace limits'");
+            stack.execute(
+                    "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'tailrace limits'");
             shop.awaitStatus(shop.sendDue("ship", null), "COMPLETED");
-            assertThat(shop.count("SELECT count(*) FROM tailrace.limit_executor WHERE generation > 1 AND NOT pg_try_advisory_xact_lock_shared(hashtextextended('tailrace limits ' || executor, 0))")).isOne();
+            assertThat(
+                            shop.count(
+                                    "SELECT count(*) FROM tailrace.limit_executor WHERE generation > 1 AND NOT pg_try_advisory_xact_lock_shared(hashtextextended('tailrace limits ' || executor, 0))"))
+                    .isOne();
             executor.close();
 
             shop.awaitCount("SELECT count(*) FROM tailrace.limit_share", 0);
@@ -111,8 +136,10 @@ class LimitedRunsTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("DROP FUNCTION tailrace.sync_permits");
 
-            assertThatThrownBy(() -> shop.executor(shop.config.limiting(List.of(running("one", 1, "*"))), new SimpleMeterRegistry()))
-                    .isInstanceOf(StartRefused.class).hasMessageContainingAll("sync_permits", "tailrace db migrate");
+            assertThatThrownBy(() -> shop.executor(
+                            shop.config.limiting(List.of(running("one", 1, "*"))), new SimpleMeterRegistry()))
+                    .isInstanceOf(StartRefused.class)
+                    .hasMessageContainingAll("sync_permits", "tailrace db migrate");
         }
     }
 
@@ -131,7 +158,10 @@ class LimitedRunsTest {
                 INSERT INTO tailrace.internal_command (command_name, ordering_key, payload, tenant_id)
                 SELECT ?, ?, '{}', ntile(3) OVER () FROM generate_series(1, ?) RETURNING id""";
         try (Connection connection = shop.stack.connect()) {
-            shop.sendDue(Sql.list(connection, insert, row -> row.getObject(1, UUID.class), name, Sql.text(key), count), name, key);
+            shop.sendDue(
+                    Sql.list(connection, insert, row -> row.getObject(1, UUID.class), name, Sql.text(key), count),
+                    name,
+                    key);
         }
     }
 

@@ -1,28 +1,29 @@
 package io.tailrace.executor;
 
-import io.tailrace.contract.record.Bytes;
-import java.util.concurrent.ConcurrentHashMap;
-import java.sql.Connection;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import java.util.concurrent.CountDownLatch;
-import java.time.Duration;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.config.WebhookConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.handler.ExternalHandler;
-import java.util.function.Function;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.postgres.Sql;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import io.tailrace.testkit.RealParts;
-import io.tailrace.executor.handler.Result;
-import java.sql.SQLException;
-import io.tailrace.contract.config.Secret;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.postgres.Sql;
-import io.tailrace.testkit.Stack;
-import org.junit.jupiter.api.Test;
-import io.tailrace.testkit.TopicReader;
 import java.util.UUID;
-import io.tailrace.contract.config.WebhookConfig;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Function;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.junit.jupiter.api.Test;
 
 /** Tests that rows which hang or pile up do not hold up others. The noisy handlers wait until the test releases them. */
 @RealParts
@@ -35,7 +36,8 @@ class NoisyNeighbourTest {
 
     @Test
     void othersRunBehindBacklogsThatHang(Stack stack) throws Exception {
-        try (ExecutorFixture shop = ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMinutes(2)))) {
+        try (ExecutorFixture shop =
+                ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMinutes(2)))) {
             shop.executor(
                     ExternalHandler.of("call", Object.class, (payload, command) -> hang()),
                     EffectHandlers.handler("report", command -> hang()),
@@ -48,7 +50,8 @@ class NoisyNeighbourTest {
             List<UUID> ids = List.of(shop.sendDue("ship", "k"), shop.sendDue("ship", "k"));
             UUID rejected = shop.sendDue("bill", "k");
 
-            ConsumerRecord<byte[], byte[]> letter = shop.replyRecordsTo(rejected, 1).get(0);
+            ConsumerRecord<byte[], byte[]> letter =
+                    shop.replyRecordsTo(rejected, 1).get(0);
             assertThat(Bytes.of(letter.value()).utf8()).isEqualTo("{\"n\": 1}");
             assertThat(TopicReader.headers(letter)).containsEntry("tailrace-payload", "inline");
             assertThat(shop.effectsOf("k")).isEqualTo(ExecutorFixture.toStrings(ids.toArray(UUID[]::new)));
@@ -63,7 +66,9 @@ class NoisyNeighbourTest {
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             Map<String, Double> externalRuns = new ConcurrentHashMap<>();
             Function<String, Result> note = name -> {
-                externalRuns.put(name, meters.get("tailrace.executor.running.external").gauge().value());
+                externalRuns.put(
+                        name,
+                        meters.get("tailrace.executor.running.external").gauge().value());
                 return Result.success();
             };
             shop.executor(
@@ -85,12 +90,16 @@ class NoisyNeighbourTest {
         try (StubHttpServer receiver = new StubHttpServer(number -> exchange -> released.await())) {
             Duration second = Duration.ofSeconds(1);
             WebhookConfig hook = new WebhookConfig(Secret.of(receiver.url()), second, second, second, true, Map.of());
-            ExecutorConfig config = ExecutorTestConfigs.withTimeout(second).with(Duration.ofMinutes(1), Map.of("call", hook));
+            ExecutorConfig config =
+                    ExecutorTestConfigs.withTimeout(second).with(Duration.ofMinutes(1), Map.of("call", hook));
             try (ExecutorFixture shop = ExecutorFixture.open(stack, config)) {
-                shop.executor(EffectHandlers.handler("export", command -> hang()), EffectHandlers.handler("report", command -> hang()));
+                shop.executor(
+                        EffectHandlers.handler("export", command -> hang()),
+                        EffectHandlers.handler("report", command -> hang()));
                 send(shop, "call", 12, "NULL");
                 send(shop, "export", 12, "'one'");
-                shop.awaitCount("SELECT sum(attempts) FROM tailrace.internal_command WHERE command_name = 'export'", 12);
+                shop.awaitCount(
+                        "SELECT sum(attempts) FROM tailrace.internal_command WHERE command_name = 'export'", 12);
                 send(shop, "report", 12, "n::text");
 
                 shop.awaitCount(BROKEN + " AND name IN ('call', 'report')", 2);
@@ -107,7 +116,8 @@ class NoisyNeighbourTest {
     /** Sends commands without a key. The tenant is an SQL expression over the command's number {@code n}. */
     private static void send(ExecutorFixture shop, String name, int count, String tenant) throws SQLException {
         try (Connection connection = shop.stack.connect()) {
-            String insert = "INSERT INTO tailrace.internal_command (command_name, payload, tenant_id) SELECT ?, '{}', " + tenant + " FROM generate_series(1, ?) n RETURNING id";
+            String insert = "INSERT INTO tailrace.internal_command (command_name, payload, tenant_id) SELECT ?, '{}', "
+                    + tenant + " FROM generate_series(1, ?) n RETURNING id";
             shop.sendDue(Sql.list(connection, insert, row -> row.getObject(1, UUID.class), name, count), name, null);
         }
     }

@@ -1,24 +1,24 @@
 package io.tailrace.executor.claim;
 
-import io.tailrace.postgres.AdvisoryLocks;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.tailrace.contract.config.LimitConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.AdvisoryLocks;
+import io.tailrace.postgres.Sql;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.tailrace.contract.config.LimitConfig;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.sql.SQLException;
 import java.util.Set;
-import io.tailrace.postgres.Sql;
-import io.tailrace.contract.name.TableNames;
-import java.util.concurrent.TimeUnit;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls the functions of {@code R__permits.sql} and {@code R__parking.sql}, which explain the terms. An instance serves
@@ -27,7 +27,10 @@ import java.util.UUID;
 public final class PermitTable {
 
     private static final List<String> FUNCTIONS = List.of(
-            "sync_permits(text,uuid,bigint,jsonb)", "confirm_limit(text,text,text[],text,integer)", "park_flow(text,text,text,text)", "wake_limited(text)");
+            "sync_permits(text,uuid,bigint,jsonb)",
+            "confirm_limit(text,text,text[],text,integer)",
+            "park_flow(text,text,text,text)",
+            "wake_limited(text)");
 
     private static final String UNUSABLE_FUNCTIONS = """
             SELECT f, to_regprocedure(f) IS NULL, quote_ident(current_user) FROM unnest(?::text[]) AS u (f)
@@ -51,7 +54,16 @@ public final class PermitTable {
      * @param waitingSince the {@link System#nanoTime} since which a row has waited, if one does
      * @param isShort whether operators should be told that the limit binds
      */
-    public record Ask(String bucket, int capacity, Duration period, int held, int need, int want, int starts, OptionalLong waitingSince, boolean isShort) {}
+    public record Ask(
+            String bucket,
+            int capacity,
+            Duration period,
+            int held,
+            int need,
+            int want,
+            int starts,
+            OptionalLong waitingSince,
+            boolean isShort) {}
 
     /**
      * The result of a sync.
@@ -63,10 +75,13 @@ public final class PermitTable {
 
     /** Returns why the database cannot keep limits for this role, with the fix. */
     public Optional<String> findProblem(Connection connection) throws SQLException {
-        return Sql.first(connection, UNUSABLE_FUNCTIONS,
+        return Sql.first(
+                connection,
+                UNUSABLE_FUNCTIONS,
                 row -> row.getBoolean(2)
                         ? "limits need the database function %s: run tailrace db migrate".formatted(row.getString(1))
-                        : "role %1$s may not call the functions for limits: GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %2$s TO %1$s".formatted(row.getString(3), schema),
+                        : "role %1$s may not call the functions for limits: GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %2$s TO %1$s"
+                                .formatted(row.getString(3), schema),
                 Sql.array(connection, "text", FUNCTIONS, function -> schema + "." + function));
     }
 
@@ -84,8 +99,14 @@ public final class PermitTable {
         record Row(String bucket, @Nullable Long granted) {}
         Map<String, Integer> granted = new HashMap<>();
         Set<String> contested = new HashSet<>();
-        List<Row> rows = Sql.list(connection, select + "sync_permits(?,?,?,?::jsonb)",
-                row -> new Row(row.getString("bucket"), Sql.nullableLong(row, "granted")), channel, executor, generation, toJson(asks));
+        List<Row> rows = Sql.list(
+                connection,
+                select + "sync_permits(?,?,?,?::jsonb)",
+                row -> new Row(row.getString("bucket"), Sql.nullableLong(row, "granted")),
+                channel,
+                executor,
+                generation,
+                toJson(asks));
         for (Row row : rows) {
             Long permits = row.granted();
             if (permits == null) {
@@ -101,8 +122,15 @@ public final class PermitTable {
         long now = System.nanoTime();
         ArrayNode all = JsonNodeFactory.instance.arrayNode();
         for (Ask ask : asks) {
-            var fields = all.addObject().put("bucket", ask.bucket()).put("capacity", ask.capacity()).put("period_ms", ask.period().toMillis())
-                    .put("held", ask.held()).put("need", ask.need()).put("want", ask.want()).put("starts", ask.starts()).put("short", ask.isShort());
+            var fields = all.addObject()
+                    .put("bucket", ask.bucket())
+                    .put("capacity", ask.capacity())
+                    .put("period_ms", ask.period().toMillis())
+                    .put("held", ask.held())
+                    .put("need", ask.need())
+                    .put("want", ask.want())
+                    .put("starts", ask.starts())
+                    .put("short", ask.isShort());
             ask.waitingSince().ifPresent(since -> fields.put("waited_ms", TimeUnit.NANOSECONDS.toMillis(now - since)));
         }
         return all.toString();
@@ -110,7 +138,14 @@ public final class PermitTable {
 
     /** Records that an executor has the limit, and how many of its parked rows may be awake when none has just run. */
     public void confirm(Connection connection, LimitConfig limit, int minWindow) throws SQLException {
-        Sql.run(connection, select + "confirm_limit(?,?,?,?,?)", channel, limit.name(), connection.createArrayOf("text", limit.names().toArray()), limit.describe(), minWindow);
+        Sql.run(
+                connection,
+                select + "confirm_limit(?,?,?,?,?)",
+                channel,
+                limit.name(),
+                connection.createArrayOf("text", limit.names().toArray()),
+                limit.describe(),
+                minWindow);
     }
 
     /**
@@ -120,7 +155,13 @@ public final class PermitTable {
      */
     public String park(Connection connection, LimitConfig limit, String name, String tenant) throws SQLException {
         String hold = LimitConfig.HOLD_PREFIX + limit.name() + " " + name + (tenant.isEmpty() ? "" : " " + tenant);
-        Sql.run(connection, select + "park_flow(?,?,?,?)", channel, hold, limit.name(), Sql.text(limit.perTenant() ? tenant : null));
+        Sql.run(
+                connection,
+                select + "park_flow(?,?,?,?)",
+                channel,
+                hold,
+                limit.name(),
+                Sql.text(limit.perTenant() ? tenant : null));
         return hold;
     }
 

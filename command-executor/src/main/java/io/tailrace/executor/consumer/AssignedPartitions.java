@@ -217,7 +217,8 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
 
     /** Drops the queued rows of these partitions and returns their final offsets. */
     private Map<TopicPartition, OffsetAndMetadata> deactivate(Collection<TopicPartition> partitions) {
-        List<PartitionAssignment> revoked = partitions.stream().flatMap(each -> findActive(each).stream()).toList();
+        List<PartitionAssignment> revoked =
+                partitions.stream().flatMap(each -> findActive(each).stream()).toList();
         queues.revoke(revoked);
         revoked.forEach(QueueMemoryBudget.PROCESS_WIDE::remove);
         Map<TopicPartition, OffsetAndMetadata> changed = changedOffsets(partitions, false);

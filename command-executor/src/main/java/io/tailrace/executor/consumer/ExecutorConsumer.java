@@ -1,6 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.executor.queue.QueueMemoryBudget;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
@@ -16,10 +15,9 @@ import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.metrics.ExecutorMetrics;
-import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.KeyedWorkerPool;
-import io.tailrace.executor.queue.OffsetTracker;
 import io.tailrace.executor.queue.PartitionAssignment;
+import io.tailrace.executor.queue.QueueMemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -267,7 +264,10 @@ public final class ExecutorConsumer implements AutoCloseable {
         commitRequestedOffsets(consumer);
         partitions.activate();
         for (TopicPartition partition : records.partitions()) {
-            intake.enqueue(partitions.get(partition), records.records(partition), () -> consumer.currentLag(partition).orElse(0));
+            intake.enqueue(
+                    partitions.get(partition),
+                    records.records(partition),
+                    () -> consumer.currentLag(partition).orElse(0));
         }
         partitions.advanceTo(ConsumerPositions.known(consumer));
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
@@ -317,8 +317,6 @@ public final class ExecutorConsumer implements AutoCloseable {
             state.setState(State.READY, "");
         }
     }
-
-    
 
     /** Pauses full partitions, or all partitions while the database is down, and resumes those that have room. */
     private void applyBackpressure(KafkaConsumer<byte[], byte[]> consumer, AssignedPartitions partitions) {

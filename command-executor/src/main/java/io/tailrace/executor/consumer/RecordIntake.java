@@ -1,18 +1,19 @@
 package io.tailrace.executor.consumer;
 
-import java.util.function.LongSupplier;
-import java.util.ArrayList;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.KeyedWorkerPool;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.jspecify.annotations.Nullable;
 import io.tailrace.executor.queue.OffsetTracker;
 import io.tailrace.executor.queue.PartitionAssignment;
 import io.tailrace.executor.queue.QueuedRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Decodes polled records, registers them with their partition's offset tracker, and queues them. Consumer thread only. */
 final class RecordIntake {
 

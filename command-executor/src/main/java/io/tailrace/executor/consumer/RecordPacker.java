@@ -1,22 +1,22 @@
 package io.tailrace.executor.consumer;
 
-import java.util.Arrays;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
+import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.contract.record.Place;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.Flow;
+import io.tailrace.executor.queue.QueuedRecord;
+import java.util.Arrays;
 import java.util.HashMap;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.broker.client.KafkaHeaders;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import io.tailrace.contract.record.PayloadForm;
-import io.tailrace.contract.record.Place;
-import io.tailrace.executor.queue.QueuedRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.TimestampType;
 
@@ -62,7 +62,8 @@ final class RecordPacker {
                 .writeLong(record.timestamp())
                 .writeBytes(due.key())
                 .writeNullableBytes(omitsPayload ? null : due.value());
-        Headers headers = omitsPayload ? due.headers().with(PayloadForm.OMITTED) : KafkaHeaders.fromKafka(record.headers());
+        Headers headers =
+                omitsPayload ? due.headers().with(PayloadForm.OMITTED) : KafkaHeaders.fromKafka(record.headers());
         headers.entries().forEach(header -> write(header, out));
         byte[] bytes = out.toBytes().array();
 
@@ -72,7 +73,15 @@ final class RecordPacker {
         Flow flow = due.flow();
         Flow shared = flows.putIfAbsent(flow, flow);
         long heapBytes = (long) OVERHEAD_BYTES + bytes.length + due.key().length() + (shared == null ? FLOW_BYTES : 0);
-        return new Packed(this, partition, due.offset(), due.queueKey(), due.isFromLane(), shared == null ? flow : shared, heapBytes, Bytes.of(bytes));
+        return new Packed(
+                this,
+                partition,
+                due.offset(),
+                due.queueKey(),
+                due.isFromLane(),
+                shared == null ? flow : shared,
+                heapBytes,
+                Bytes.of(bytes));
     }
 
     /** Writes 0, name and value; or the header's number in the sample, the length of the common start, and the rest. */
@@ -138,7 +147,14 @@ final class RecordPacker {
     }
 
     private record Packed(
-            RecordPacker packer, TopicPartition partition, long offset, Object queueKey, boolean isFromLane, Flow flow, long heapBytes, Bytes bytes)
+            RecordPacker packer,
+            TopicPartition partition,
+            long offset,
+            Object queueKey,
+            boolean isFromLane,
+            Flow flow,
+            long heapBytes,
+            Bytes bytes)
             implements QueuedRecord {
         @Override
         public DueRecord unpack() {

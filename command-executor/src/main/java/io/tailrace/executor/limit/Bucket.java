@@ -3,8 +3,8 @@ package io.tailrace.executor.limit;
 import io.tailrace.executor.claim.PermitTable.Ask;
 import io.tailrace.executor.limit.LimitRules.BucketId;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This executor's share of one stock of permits. Times are nanoseconds. Not thread-safe.
@@ -153,13 +153,23 @@ final class Bucket {
         int capacity = id.bound().capacity();
         int doubled = 2 * Math.max(use, previousUse);
         // A crash spends the spares of a rate, so they are at most a tenth of it.
-        return Math.min(capacity, expected + (id.bound().isRate() ? taken + Math.min(doubled, (capacity - 1) / 10 + 1) : doubled));
+        return Math.min(
+                capacity,
+                expected + (id.bound().isRate() ? taken + Math.min(doubled, (capacity - 1) / 10 + 1) : doubled));
     }
 
     private Ask state(long now) {
         int want = want();
-        return new Ask(id.text(), id.bound().capacity(), id.bound().period(), Math.max(taken, Math.min(allowed, want)),
-                isShort(now) ? want : taken + reserved, want, unacknowledgedStarts, waitingSince, hasLastingShortage(now));
+        return new Ask(
+                id.text(),
+                id.bound().capacity(),
+                id.bound().period(),
+                Math.max(taken, Math.min(allowed, want)),
+                isShort(now) ? want : taken + reserved,
+                want,
+                unacknowledgedStarts,
+                waitingSince,
+                hasLastingShortage(now));
     }
 
     boolean isDueToAsk(boolean isContested, long now) {
@@ -167,10 +177,14 @@ final class Bucket {
         if (!state.equals(stored)) {
             changedAt = now;
             boolean isAwaited = isShort(now) || isContested || (expected > 0 && !isFree());
- return stored == null || isAwaited || state.held() < stored.held() - state.starts() || now - askedAt >= REPORT_NANOS;
+            return stored == null
+                    || isAwaited
+                    || state.held() < stored.held() - state.starts()
+                    || now - askedAt >= REPORT_NANOS;
         }
         // Asks less often the longer nothing has changed, because thousands of tenants may wait.
-        return (allowed < state.need() || isContested) && now - askedAt >= Math.min(MAX_POLL_NANOS, (now - changedAt) / 25);
+        return (allowed < state.need() || isContested)
+                && now - askedAt >= Math.min(MAX_POLL_NANOS, (now - changedAt) / 25);
     }
 
     long askedAt() {
@@ -189,7 +203,16 @@ final class Bucket {
         // Runs that started since the ask have used a part of the grant.
         allowed = Math.max(0, granted - unacknowledgedStarts);
         isExhausted = granted < ask.need() || granted == ask.capacity();
-        stored = new Ask(ask.bucket(), ask.capacity(), ask.period(), Math.max(ask.held(), granted), ask.need(), ask.want(), 0, ask.waitingSince(), ask.isShort());
+        stored = new Ask(
+                ask.bucket(),
+                ask.capacity(),
+                ask.period(),
+                Math.max(ask.held(), granted),
+                ask.need(),
+                ask.want(),
+                0,
+                ask.waitingSince(),
+                ask.isShort());
     }
 
     /** The database may have taken this executor for dead, and given its permits to others. */

@@ -1,14 +1,14 @@
 package io.tailrace.executor.limit;
 
+import io.tailrace.contract.config.LimitConfig;
+import io.tailrace.executor.queue.Flow;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.concurrent.ConcurrentHashMap;
-import java.time.Duration;
-import io.tailrace.executor.queue.Flow;
-import io.tailrace.contract.config.LimitConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** Tells which limits of one channel apply to a row. Thread-safe. */
@@ -41,8 +41,10 @@ public final class LimitRules {
 
     public LimitRules(List<LimitConfig> ofAllChannels, String channel) {
         // Those per tenant come first, so that a tenant at its own limit claims nothing that others could use.
-        this.limits = ofAllChannels.stream().filter(limit -> limit.channel().equals(channel))
-                .sorted(Comparator.comparing(LimitConfig::perTenant).reversed().thenComparing(LimitConfig::name)).toList();
+        this.limits = ofAllChannels.stream()
+                .filter(limit -> limit.channel().equals(channel))
+                .sorted(Comparator.comparing(LimitConfig::perTenant).reversed().thenComparing(LimitConfig::name))
+                .toList();
     }
 
     public boolean isLimited(String name) {
@@ -65,7 +67,9 @@ public final class LimitRules {
     /** Empty without a tenant. A record's header may hold text that PostgreSQL refuses, which would fail every sync. */
     static String tenantOf(Flow flow) {
         String tenant = Objects.requireNonNullElse(flow.tenant(), "").replace('\0', ' ');
-        return tenant.codePointCount(0, tenant.length()) <= MAX_TENANT_LENGTH ? tenant : tenant.substring(0, tenant.offsetByCodePoints(0, MAX_TENANT_LENGTH));
+        return tenant.codePointCount(0, tenant.length()) <= MAX_TENANT_LENGTH
+                ? tenant
+                : tenant.substring(0, tenant.offsetByCodePoints(0, MAX_TENANT_LENGTH));
     }
 
     private List<Bound> boundsOf(String name) {
@@ -74,7 +78,10 @@ public final class LimitRules {
         }
         List<Bound> bounds = boundsByName.get(name);
         if (bounds == null) {
-            bounds = limits.stream().filter(limit -> limit.matches(name)).flatMap(Bound::of).toList();
+            bounds = limits.stream()
+                    .filter(limit -> limit.matches(name))
+                    .flatMap(Bound::of)
+                    .toList();
             if (boundsByName.size() < MAX_CACHED_NAMES) {
                 boundsByName.put(name, bounds);
             }

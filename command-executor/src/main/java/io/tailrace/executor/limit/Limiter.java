@@ -1,20 +1,20 @@
 package io.tailrace.executor.limit;
 
+import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.executor.claim.PermitTable.Answer;
 import io.tailrace.executor.claim.PermitTable.Ask;
 import io.tailrace.executor.limit.LimitRules.BucketId;
-import java.util.Comparator;
+import io.tailrace.executor.queue.Scope;
 import java.time.Duration;
-import io.tailrace.contract.config.LimitConfig;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.function.LongSupplier;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.function.Predicate;
-import io.tailrace.executor.queue.Scope;
 import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Decides which row gets the permits that this executor has borrowed, and how many it asks for. It has neither threads
@@ -135,13 +135,16 @@ final class Limiter {
 
     synchronized boolean extend(Permit permit) {
         long now = checkTerm();
-        List<Bucket> missing = permit.next.stream().map(id -> bucket(id, now)).filter(bucket -> !permit.held.contains(bucket)).toList();
+        List<Bucket> missing = permit.next.stream()
+                .map(id -> bucket(id, now))
+                .filter(bucket -> !permit.held.contains(bucket))
+                .toList();
         boolean isFree = missing.stream().allMatch(Bucket::isFree);
         if (isFree) {
             add(permit, missing);
         } else {
- missing.forEach(Bucket::wantSpare);
-}
+            missing.forEach(Bucket::wantSpare);
+        }
         return isFree;
     }
 
@@ -201,7 +204,9 @@ final class Limiter {
         buckets.values().removeIf(Bucket::isUnused);
         List<Bucket> due = buckets.values().stream()
                 .filter(bucket -> bucket.isDueToAsk(contested.contains(bucket.id.text()), now))
-                .sorted(Comparator.comparing((Bucket bucket) -> bucket.id.bound().limit().perTenant()).thenComparingLong(bucket -> bucket.askedAt() - now))
+                .sorted(Comparator.comparing(
+                                (Bucket bucket) -> bucket.id.bound().limit().perTenant())
+                        .thenComparingLong(bucket -> bucket.askedAt() - now))
                 .limit(MAX_ASKS)
                 .toList();
         return new Sync(due.stream().map(bucket -> bucket.ask(now)).toList(), now);
@@ -227,7 +232,8 @@ final class Limiter {
     synchronized void onAnswer(Sync sync, Answer answer) {
         checkTerm();
         for (Ask ask : sync.asks()) {
-            Objects.requireNonNull(buckets.get(ask.bucket())).onAnswer(ask, answer.granted().getOrDefault(ask.bucket(), 0));
+            Objects.requireNonNull(buckets.get(ask.bucket()))
+                    .onAnswer(ask, answer.granted().getOrDefault(ask.bucket(), 0));
         }
         contested = answer.contested();
         termEnd = OptionalLong.of(sync.sentAtNanos() + TERM_NANOS);

@@ -1,26 +1,26 @@
 package io.tailrace.executor.limit;
 
-import java.util.function.Predicate;
 import io.tailrace.contract.BackgroundLoop;
-import java.sql.Connection;
-import javax.sql.DataSource;
 import io.tailrace.contract.Deadline;
-import java.time.Duration;
-import io.tailrace.executor.metrics.ExecutorMetrics;
-import io.tailrace.executor.queue.Flow;
 import io.tailrace.contract.Health;
-import io.tailrace.executor.queue.KeyedWorkerPool;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.LimitConfig;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.claim.PermitTable;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.queue.Flow;
+import io.tailrace.executor.queue.KeyedWorkerPool;
 import io.tailrace.executor.queue.RowTask;
-import java.sql.SQLException;
-import io.tailrace.contract.SafeText;
 import io.tailrace.executor.queue.Scope;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.function.Predicate;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Applies the limits of one channel to its workers. A refused row waits in its queue at first. If that takes long, it is
@@ -60,7 +60,14 @@ public final class Limits implements AutoCloseable {
      * @param handled tests whether this executor has a handler for a name; other rows are passed on without a permit
      * @param longestRun how long a limited run can last after its executor has fallen silent
      */
-    public Limits(TailraceConfig config, String channel, DataSource pool, Predicate<String> handled, KeyedWorkerPool queues, Duration longestRun, ExecutorMetrics metrics) {
+    public Limits(
+            TailraceConfig config,
+            String channel,
+            DataSource pool,
+            Predicate<String> handled,
+            KeyedWorkerPool queues,
+            Duration longestRun,
+            ExecutorMetrics metrics) {
         this.rules = new LimitRules(config.limits(), channel);
         this.handled = handled;
         this.pool = pool;
@@ -69,10 +76,21 @@ public final class Limits implements AutoCloseable {
         this.table = new PermitTable(config.source().tables(), channel);
         this.limiter = new Limiter(rules, new PoolEffects(), System::nanoTime);
         this.keeper = new PermitKeeper(config.source(), table, limiter, longestRun);
-        this.syncing = BackgroundLoop.paced("tailrace-executor-permits-" + channel, PermitKeeper.HEARTBEAT, this::sync,
-                bug -> LOG.error("Unexpected error while counting runs; limited names of {} wait", channel, bug)).whenEnded(keeper::finish);
-        this.waking = BackgroundLoop.every("tailrace-executor-parked-" + channel, WAKE_INTERVAL, this::wake,
-                error -> LOG.warn("Rows of {} that a limit has parked cannot be woken; will retry: {}", channel, SafeText.singleLine(String.valueOf(error.getMessage()))));
+        this.syncing = BackgroundLoop.paced(
+                        "tailrace-executor-permits-" + channel,
+                        PermitKeeper.HEARTBEAT,
+                        this::sync,
+                        bug -> LOG.error(
+                                "Unexpected error while counting runs; limited names of {} wait", channel, bug))
+                .whenEnded(keeper::finish);
+        this.waking = BackgroundLoop.every(
+                "tailrace-executor-parked-" + channel,
+                WAKE_INTERVAL,
+                this::wake,
+                error -> LOG.warn(
+                        "Rows of {} that a limit has parked cannot be woken; will retry: {}",
+                        channel,
+                        SafeText.singleLine(String.valueOf(error.getMessage()))));
     }
 
     /**
@@ -103,7 +121,8 @@ public final class Limits implements AutoCloseable {
             return new Permit(limiter);
         }
         Duration patience = task.isFromLane() ? PARK_FROM_LANE_AFTER : PARK_AFTER;
-        return limiter.admit(task.scope(), task.mayBeParked() && task.timeInQueue().compareTo(patience) >= 0);
+        return limiter.admit(
+                task.scope(), task.mayBeParked() && task.timeInQueue().compareTo(patience) >= 0);
     }
 
     /** Returns an empty permit for a row whose handler will not run. The next row of its scope gets its turn to ask. */
@@ -116,7 +135,8 @@ public final class Limits implements AutoCloseable {
 
     /** Returns the decision that parks a claimed row. It must be stamped in the same transaction. */
     public RowDecision park(Connection connection, Admission.Park refusal, Flow flow) throws SQLException {
-        return new RowDecision.Pause(table.park(connection, refusal.limit(), flow.name(), LimitRules.tenantOf(flow)), null);
+        return new RowDecision.Pause(
+                table.park(connection, refusal.limit(), flow.name(), LimitRules.tenantOf(flow)), null);
     }
 
     /** Ready unless the database keeps refusing to lend permits. */
@@ -146,8 +166,14 @@ public final class Limits implements AutoCloseable {
 
     /** One more than the rows that can run at once, or that start in the time after which a row is parked. */
     private static int minWindow(LimitConfig limit) {
-        double starts = limit.rate().map(rate -> Math.ceil((double) rate.count() * PARK_AFTER.toMillis() / rate.period().toMillis())).orElse(Double.MAX_VALUE);
-        return 1 + (int) Math.min(Math.min(starts, MAX_WINDOW), limit.maxRunning().orElse(MAX_WINDOW));
+        double starts = limit.rate()
+                .map(rate -> Math.ceil((double) rate.count()
+                        * PARK_AFTER.toMillis()
+                        / rate.period().toMillis()))
+                .orElse(Double.MAX_VALUE);
+        return 1
+                + (int) Math.min(
+                        Math.min(starts, MAX_WINDOW), limit.maxRunning().orElse(MAX_WINDOW));
     }
 
     /** Gives the permits back. Call it after the workers have stopped. */

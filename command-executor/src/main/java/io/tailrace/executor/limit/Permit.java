@@ -1,8 +1,8 @@
 package io.tailrace.executor.limit;
 
-import java.util.ArrayList;
 import io.tailrace.executor.limit.LimitRules.BucketId;
 import io.tailrace.executor.queue.Flow;
+import java.util.ArrayList;
 import java.util.List;
 
 /**

@@ -1,20 +1,20 @@
 package io.tailrace.executor.limit;
 
-import io.tailrace.contract.StopSignal;
-import io.tailrace.postgres.AdvisoryLocks;
-import java.sql.Connection;
-import java.time.Duration;
 import io.tailrace.contract.Health;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.jspecify.annotations.Nullable;
-import io.tailrace.executor.claim.PermitTable;
-import java.sql.SQLException;
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.executor.claim.PermitTable;
+import io.tailrace.postgres.AdvisoryLocks;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
-import io.tailrace.contract.config.SourceConfig;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Syncs a {@link Limiter} with the database. It has a session of its own, because workers can exhaust the pool, and
@@ -57,7 +57,9 @@ final class PermitKeeper {
 
     /** @param longestRun how long a run can last after its executor has fallen silent */
     PermitKeeper(SourceConfig source, PermitTable table, Limiter limiter, Duration longestRun) {
-        this.sessions = Sessions.of(source, SessionPurpose.WORKER).named("tailrace limits").socketTimeout(SOCKET_TIMEOUT);
+        this.sessions = Sessions.of(source, SessionPurpose.WORKER)
+                .named("tailrace limits")
+                .socketTimeout(SOCKET_TIMEOUT);
         this.table = table;
         this.limiter = limiter;
         this.longestRun = longestRun;
@@ -75,7 +77,8 @@ final class PermitKeeper {
             return Duration.ZERO;
         }
         // Unlike the pause, no waiting row ends this. It leaves the database's lock to the other executors.
-        stop.sleep(Duration.ofNanos(Math.min(HEARTBEAT.toNanos(), Math.max(MIN_REST.toNanos(), System.nanoTime() - start))));
+        stop.sleep(Duration.ofNanos(
+                Math.min(HEARTBEAT.toNanos(), Math.max(MIN_REST.toNanos(), System.nanoTime() - start))));
         return limiter.isIdle() ? IDLE_PAUSE : BUSY_PAUSE;
     }
 

@@ -20,7 +20,8 @@ final class Waiter {
     private long blockedSince;
 
     /** Taken for the row, which has yet to get a worker. */
-    @Nullable Permit offer;
+    @Nullable
+    Permit offer;
 
     /** The row may have been parked or revoked if it has not asked again by then. */
     long expiresAt;

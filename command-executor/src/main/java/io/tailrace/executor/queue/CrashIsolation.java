@@ -1,15 +1,15 @@
 package io.tailrace.executor.queue;
 
-import java.util.Set;
-import java.util.ArrayList;
+import io.tailrace.executor.queue.ReadyKeys.Kind;
+import io.tailrace.executor.queue.ReadyKeys.Line;
+import io.tailrace.executor.queue.ReadyKeys.Turn;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import io.tailrace.executor.queue.ReadyKeys.Kind;
-import io.tailrace.executor.queue.ReadyKeys.Line;
-import io.tailrace.executor.queue.ReadyKeys.Turn;
+import java.util.Set;
 
 /**
  * Tells which rows may have crashed the previous owner of their partition, and lets those suspects run one at a time, so
@@ -44,7 +44,10 @@ final class CrashIsolation {
     private record Suspect(Turn turn) {
         /** A retry may have lost an attempt to a neighbour's crash already, so it gets no neighbour again. */
         boolean excludes(Line line, long now) {
-            return turn.head().isFromLane() || line.nextRow().isFromLane() || turn.line() == line || now - turn.startNanos() < EXCLUSIVE_RUN.toNanos();
+            return turn.head().isFromLane()
+                    || line.nextRow().isFromLane()
+                    || turn.line() == line
+                    || now - turn.startNanos() < EXCLUSIVE_RUN.toNanos();
         }
     }
 
@@ -69,7 +72,8 @@ final class CrashIsolation {
         }
         // A crash rolls back a whole shared transaction, so isolation would never reach a culprit at its end.
         task.runAlone();
-        return partition.suspects.size() < MAX_FLOWS && partition.suspects.putIfAbsent(task.flow(), suspectsPerFlow) == null;
+        return partition.suspects.size() < MAX_FLOWS
+                && partition.suspects.putIfAbsent(task.flow(), suspectsPerFlow) == null;
     }
 
     /**
@@ -80,9 +84,11 @@ final class CrashIsolation {
         Isolated partition = partitions.get(assignment);
         if (partition != null) {
             partition.coversNewRows = false;
- waiting.forEach(key -> key.first().staysSuspect = partition.suspects.merge(key.flow(), -1, Integer::sum) >= 0);
+            waiting.forEach(
+                    key -> key.first().staysSuspect = partition.suspects.merge(key.flow(), -1, Integer::sum) >= 0);
             flows.forEach(flow -> partition.suspects.put(flow, 0));
-            running.removeIf(suspect -> suspect.turn().queue().assignment() == assignment && flows.contains(suspect.turn().line().id.flow()));
+            running.removeIf(suspect -> suspect.turn().queue().assignment() == assignment
+                    && flows.contains(suspect.turn().line().id.flow()));
         }
     }
 
@@ -110,6 +116,9 @@ final class CrashIsolation {
     boolean onFinished(Turn turn) {
         return running.removeIf(suspect -> suspect.turn().equals(turn))
                 && turn.head().ranAsSuspect
-                && Objects.requireNonNull(partitions.get(turn.queue().assignment())).suspects.merge(turn.line().id.flow(), -1, Integer::sum) == 0;
+                && Objects.requireNonNull(partitions.get(turn.queue().assignment()))
+                                .suspects
+                                .merge(turn.line().id.flow(), -1, Integer::sum)
+                        == 0;
     }
 }

@@ -1,9 +1,9 @@
 package io.tailrace.executor.queue;
 
-import io.tailrace.contract.record.Place;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
 import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
@@ -25,7 +25,8 @@ public record DueRecord(
         @Nullable Bytes value,
         Headers headers,
         boolean isFromLane,
-        ClaimRequest row) implements QueuedRecord {
+        ClaimRequest row)
+        implements QueuedRecord {
 
     /** Estimated heap overhead of a record with about twenty short headers. */
     private static final int OVERHEAD_BYTES = 2048;

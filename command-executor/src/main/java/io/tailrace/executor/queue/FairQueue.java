@@ -1,9 +1,10 @@
 package io.tailrace.executor.queue;
 
-import java.util.Comparator;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.TreeSet;
+
 /**
  * Orders members by the worker time that they have used, least first. This is start-time fair queueing.
  *

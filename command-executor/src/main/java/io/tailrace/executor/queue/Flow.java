@@ -1,6 +1,7 @@
 package io.tailrace.executor.queue;
 
 import org.jspecify.annotations.Nullable;
+
 /**
  * The rows of one name and tenant. Flows take turns for the workers.
  *

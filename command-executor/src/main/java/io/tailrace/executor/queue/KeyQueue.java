@@ -1,7 +1,6 @@
 package io.tailrace.executor.queue;
 
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;

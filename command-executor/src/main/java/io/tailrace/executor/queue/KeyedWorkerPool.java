@@ -1,30 +1,30 @@
 package io.tailrace.executor.queue;
 
-import java.util.ArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
-import java.util.Collection;
-import java.util.function.Consumer;
 import io.tailrace.contract.Daemons;
+import io.tailrace.executor.queue.ReadyKeys.Turn;
 import java.time.Duration;
-import java.util.function.Function;
-import java.util.concurrent.Future;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import java.util.function.Predicate;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import io.tailrace.executor.queue.ReadyKeys.Turn;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A worker pool that runs the rows of one ordering key in order, and different keys in parallel.
@@ -51,8 +51,6 @@ public final class KeyedWorkerPool implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool(workerThreads());
     private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-timer", 1);
     private final Duration isolationTimeout;
-
-    
 
     private final Map<Scope, Future<?>> suspensions = new HashMap<>();
     private @Nullable Function<KeyQueue, Duration> processor;
@@ -127,8 +125,8 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     private void put(RowTask task, BiConsumer<KeyQueue, RowTask> position) {
-        KeyQueue queue =
-                queues.computeIfAbsent(new KeyQueue.Id(task.assignment(), task.queueKey()), id -> new KeyQueue(id, this));
+        KeyQueue queue = queues.computeIfAbsent(
+                new KeyQueue.Id(task.assignment(), task.queueKey()), id -> new KeyQueue(id, this));
         boolean isNew = queue.isEmpty();
         position.accept(queue, task);
         if (isNew) {
@@ -176,7 +174,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     /** Treats the partition's first rows as {@linkplain CrashIsolation suspects}. Call before submitting its records. */
     public synchronized void startIsolation(PartitionAssignment assignment) {
         scheduler.beginIsolation(assignment);
-        }
+    }
 
     /**
      * Starts no row of the scope until the time has passed or it is {@linkplain #resume(Scope) resumed}. Replaces an
@@ -342,7 +340,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
         if (hasRows && !wait.isZero()) {
             later(wait, () -> {
                 if (isActive(queue.assignment())) {
- scheduler.addAfterBackoff(queue);
+                    scheduler.addAfterBackoff(queue);
                 }
             });
         }

@@ -1,21 +1,18 @@
 package io.tailrace.executor.queue;
 
-import java.util.Objects;
-import java.util.stream.Stream;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import java.util.ArrayList;
 import io.tailrace.broker.offsets.FlowProgress;
+import io.tailrace.broker.offsets.OffsetMetadata;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.function.IntConsumer;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Tracks the unfinished records of one partition to decide which to queue, where to read next and which offset to
@@ -196,7 +193,8 @@ public final class OffsetTracker {
     /** Corrects the size of a row that {@link #offer} has just accepted, and its flow to an equal one. */
     public synchronized void replace(QueuedRecord smaller) {
         QueuedRow row = new QueuedRow(smaller.queueKey(), smaller.flow(), smaller.heapBytes());
-        long change = row.bytes() - Objects.requireNonNull(unsettled.put(smaller.offset(), row)).bytes();
+        long change = row.bytes()
+                - Objects.requireNonNull(unsettled.put(smaller.offset(), row)).bytes();
         queued.computeIfPresent(row.key(), (key, usage) -> usage.plus(0, change));
         bytes += change;
     }
@@ -323,7 +321,8 @@ public final class OffsetTracker {
             deferredByKey.values().stream()
                     .mapToLong(deferred -> deferred.row)
                     .min()
-                    .ifPresent(offset -> deferredBuckets.stream().forEach(bucket -> first.merge(bucket, offset, Math::min)));
+                    .ifPresent(offset ->
+                            deferredBuckets.stream().forEach(bucket -> first.merge(bucket, offset, Math::min)));
             flows = new FlowProgress(inheritedEnd, end, first);
         }
         return flows;

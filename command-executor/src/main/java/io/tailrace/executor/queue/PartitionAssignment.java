@@ -1,10 +1,10 @@
 package io.tailrace.executor.queue;
 
-import java.util.function.LongSupplier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -24,8 +24,6 @@ public final class PartitionAssignment {
 
     private volatile boolean revoked;
     private volatile long endAtTakeover = -1;
-
-    
 
     public PartitionAssignment(TopicPartition partition, OffsetTracker offsetTracker) {
         this.partition = partition;

@@ -3,6 +3,7 @@ package io.tailrace.executor.queue;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+
 /**
  * Shares a heap budget for queued rows among all partitions that this process consumes.
  *

@@ -1,19 +1,19 @@
 package io.tailrace.executor.queue;
 
+import io.tailrace.executor.queue.WorkerCounts.Room;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.Set;
-import io.tailrace.executor.queue.WorkerCounts.Room;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which of the keys that could run gets the next worker.
@@ -122,7 +122,8 @@ final class ReadyKeys {
 
     private Turn start(Line line, long now) {
         KeyQueue queue = line.keys.removeFirst();
-        Turn turn = new Turn(queue, queue.acquire(), line, now, waiting.start(line.name), line.name.waiting.start(line));
+        Turn turn =
+                new Turn(queue, queue.acquire(), line, now, waiting.start(line.name), line.name.waiting.start(line));
         running.add(turn);
         update(line);
         return turn;
@@ -156,7 +157,8 @@ final class ReadyKeys {
     /** Removes the matching keys, and returns them in the order of each line. */
     List<KeyQueue> remove(Predicate<LineId> ofLines, Predicate<KeyQueue> isRemoved) {
         List<KeyQueue> removed = new ArrayList<>();
-        for (Line line : lines.values().stream().filter(each -> ofLines.test(each.id)).toList()) {
+        for (Line line :
+                lines.values().stream().filter(each -> ofLines.test(each.id)).toList()) {
             line.keys.stream().filter(isRemoved).forEach(removed::add);
             line.keys.removeIf(isRemoved);
             update(line);
@@ -191,7 +193,11 @@ final class ReadyKeys {
 
     private void update(Line line) {
         Flow flow = line.id.flow();
-        line.name.waiting.setWaiting(line, !line.keys.isEmpty() && !isSuspended(new Scope.OfFlow(flow)) && !isSuspended(new Scope.OfOrigin(flow, line.nextRow().isFromLane())));
+        line.name.waiting.setWaiting(
+                line,
+                !line.keys.isEmpty()
+                        && !isSuspended(new Scope.OfFlow(flow))
+                        && !isSuspended(new Scope.OfOrigin(flow, line.nextRow().isFromLane())));
         if (line.keys.isEmpty() && line.running() == 0) {
             lines.remove(line.id);
             line.name.lines--;

@@ -1,12 +1,12 @@
 package io.tailrace.executor.queue;
 
-import java.util.List;
-import java.util.HashSet;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
-import java.util.Set;
 import io.tailrace.executor.queue.ReadyKeys.Kind;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which key runs next. It has neither threads nor a clock; {@link KeyedWorkerPool} carries out its decisions.
@@ -72,7 +72,9 @@ final class Scheduler {
     /** @param isReady whether the key has a row that could run at once */
     void finish(Turn turn, boolean isReady, long now) {
         if (isolation.onFinished(turn)) {
-            transactional.remove(turn.line().id::equals, queue -> !isolation.suspects(queue)).forEach(this::add);
+            transactional
+                    .remove(turn.line().id::equals, queue -> !isolation.suspects(queue))
+                    .forEach(this::add);
         }
         if (isReady) {
             add(turn.queue(), turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL, !turn.head().finished);
@@ -116,7 +118,8 @@ final class Scheduler {
 
     void endIsolation(PartitionAssignment assignment, Set<Flow> flows) {
         List<KeyQueue> waiting = transactional.remove(
-                line -> line.kind() == Kind.SUSPECT && flows.contains(line.flow()), queue -> queue.assignment() == assignment);
+                line -> line.kind() == Kind.SUSPECT && flows.contains(line.flow()),
+                queue -> queue.assignment() == assignment);
         isolation.onTimeLimit(assignment, flows, waiting);
         waiting.forEach(this::add);
     }
@@ -124,8 +127,6 @@ final class Scheduler {
     void onRevoked(PartitionAssignment assignment) {
         isolation.forget(assignment);
     }
-
-    
 
     boolean hasWaiting() {
         return transactional.hasWaiting() || external.hasWaiting();

@@ -1,6 +1,5 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -14,6 +13,7 @@ import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.EventPayloadHandler;
+import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.PayloadUnreadable;

@@ -2,11 +2,12 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
-import org.jspecify.annotations.Nullable;
-import java.util.OptionalInt;
 import io.tailrace.executor.claim.RowDecision;
-import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.claim.Stamp;
+import io.tailrace.executor.queue.RowTask;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
 /**
  * What a worker remembers about a row between two tries to lock it. A crash loses it, and the row runs again. One worker
  * uses it at a time.

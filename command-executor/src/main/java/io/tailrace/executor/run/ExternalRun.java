@@ -3,7 +3,6 @@ package io.tailrace.executor.run;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowDecision;
-import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -41,8 +40,6 @@ final class ExternalRun {
 
     final Claim claim;
     final RowDecision.RunHandler decision;
-
-    
 
     private final DataSource pool;
     private final CommandTable table;

@@ -1,16 +1,16 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
-import java.sql.Connection;
-import java.time.Duration;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.jspecify.annotations.Nullable;
-import io.tailrace.executor.claim.RowDecision;
-import java.sql.SQLException;
-import io.tailrace.contract.SafeText;
-import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 
 /**
  * Runs an external handler in three steps: a transaction leases the row, the handler runs without a connection, and
@@ -34,7 +34,8 @@ final class ExternalRunner {
     }
 
     /** Commits the claim's transaction. */
-    void lease(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler decision) throws SQLException {
+    void lease(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler decision)
+            throws SQLException {
         // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
         batch.state().lease(new ExternalRun(connection, context, claim, decision));
         connection.commit();

@@ -1,13 +1,13 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.limit.Permit;
-import io.tailrace.executor.limit.Admission;
-import io.tailrace.executor.queue.Flow;
-import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.CommandTable;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.queue.Flow;
 import io.tailrace.executor.queue.KeyQueue;
 import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.reply.ExecutorReply;

@@ -1,9 +1,8 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.contract.config.LimitConfig;
-import java.util.Optional;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimedRow;
@@ -14,6 +13,7 @@ import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.queue.RowTask;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -75,7 +75,8 @@ public final class OutcomeLog {
         if (errorDetails != null && errorDetails.errorClass().equals(FailurePolicy.MISSING_PRIVILEGE_CLASS)) {
             privilegeRefused(stamp.id(), row.name(), errorDetails.message());
         }
-        Optional<String> limit = decision instanceof RowDecision.Pause pause ? LimitConfig.limitOfHold(pause.name()) : Optional.empty();
+        Optional<String> limit =
+                decision instanceof RowDecision.Pause pause ? LimitConfig.limitOfHold(pause.name()) : Optional.empty();
         limit.ifPresentOrElse(metrics::recordParked, () -> count(row.name(), decision.outcome()));
         if (decision.outcome() == Outcome.UNAVAILABLE && errorDetails != null) {
             unavailableRows.record(

@@ -1,8 +1,5 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.queue.Flow;
-import io.tailrace.executor.limit.Permit;
-import io.tailrace.executor.limit.Admission;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.Claim;
@@ -16,7 +13,10 @@ import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.queue.Flow;
 import io.tailrace.executor.queue.RowTask;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -91,7 +91,8 @@ final class RowClaimer {
             return new Claimed(claim, channel.policy(claim, task).payloadUnreachable());
         }
         RowDecision decision = findHandler(connection, task, claim);
-        if (decision instanceof RowDecision.RunHandler found && !(admission instanceof Permit permit && permit.covers(flowOf(claim)))) {
+        if (decision instanceof RowDecision.RunHandler found
+                && !(admission instanceof Permit permit && permit.covers(flowOf(claim)))) {
             return new Claimed(claim, withoutPermit(connection, task, flowOf(claim), found, admission));
         }
         // For an external handler the lease counts the attempt after a crash.
@@ -109,7 +110,9 @@ final class RowClaimer {
         return new Flow(claim.name(), claim.requireRow().origin().tenantId());
     }
 
-    private RowDecision withoutPermit(Connection connection, RowTask task, Flow ofRow, RowDecision.RunHandler run, Admission admission) throws SQLException {
+    private RowDecision withoutPermit(
+            Connection connection, RowTask task, Flow ofRow, RowDecision.RunHandler run, Admission admission)
+            throws SQLException {
         if (!(admission instanceof Admission.Park refusal) || !ofRow.equals(task.flow())) {
             // The limits were asked about the record's name and tenant, which are not the row's.
             task.correctFlow(ofRow);
@@ -209,7 +212,9 @@ final class RowClaimer {
         RowDecision failure = channel.policy(claim, task).provisionalFailure();
         Stamp stamp = table.stamp(connection, claim, failure, false).orElseThrow(RowStamper::claimLost);
         // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
-        ClaimState.of(task).charge(new ClaimState.ProvisionalFailure(stamp, claim.requireRow().progress()));
+        ClaimState.of(task)
+                .charge(new ClaimState.ProvisionalFailure(
+                        stamp, claim.requireRow().progress()));
         connection.commit();
         task.markSuspectRun();
     }

@@ -1,11 +1,5 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.limit.Admission;
-import io.tailrace.executor.limit.Permit;
-import io.tailrace.executor.queue.Flow;
-import java.util.concurrent.Semaphore;
-import io.tailrace.executor.queue.WorkerCounts;
-import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
@@ -13,16 +7,18 @@ import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.connection.ManagedConnection;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Transactions;
-import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.queue.KeyQueue;
 import io.tailrace.executor.queue.RowTask;
+import io.tailrace.executor.queue.WorkerCounts;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,7 +74,8 @@ public final class RowWorker {
         if (!(batch.state().phase() instanceof ClaimState.WithLease)) {
             withConnection(batch, this::processAll);
             // After a backoff the commit of a lease is in doubt, so its handler must not run.
-            if (!(batch.state().phase() instanceof ClaimState.Leased) || !batch.delay().isZero()) {
+            if (!(batch.state().phase() instanceof ClaimState.Leased)
+                    || !batch.delay().isZero()) {
                 return batch.delay();
             }
             // Without a call, the stamp only returns the lease.
@@ -97,22 +94,22 @@ public final class RowWorker {
 
     private void processAll(Connection connection, KeyBatch batch) throws SQLException {
         try {
-process(connection, batch);
-        while (batch.advance()) {
-            try {
-                process(connection, batch);
-            } catch (SQLException error) {
-                // Replies for the earlier rows are still sent.
-                connection.rollback();
-                backOff(batch, error);
+            process(connection, batch);
+            while (batch.advance()) {
+                try {
+                    process(connection, batch);
+                } catch (SQLException error) {
+                    // Replies for the earlier rows are still sent.
+                    connection.rollback();
+                    backOff(batch, error);
+                }
+            }
+        } finally {
+            // An external handler has yet to run. Other rows must not keep their permit while a reply waits for Kafka.
+            if (!batch.isExternal()) {
+                batch.releasePermit();
             }
         }
-} finally {
-    // An external handler has yet to run. Other rows must not keep their permit while a reply waits for Kafka.
-    if (!batch.isExternal()) {
- batch.releasePermit();
-    }
-}
         batch.flush(connection, channel.table());
     }
 
@@ -184,7 +181,8 @@ process(connection, batch);
         boolean outage = rollbackError == null
                 && outcome.abortReason() == HandlerWatchdog.AbortReason.NONE
                 && isOutage(outcome.thrown(), policy);
-        RowDecision decision = context.reportToBreaker(claim, probe, outcome, outage ? OUTAGE : policy.afterRun(outcome, rollbackError));
+        RowDecision decision = context.reportToBreaker(
+                claim, probe, outcome, outage ? OUTAGE : policy.afterRun(outcome, rollbackError));
         // A savepoint does not undo the entities and callbacks that a transaction manager holds.
         boolean undone = rollbackError == null && !ManagedConnection.isManaged(connection);
         if (undone && !(decision instanceof RowDecision.ClaimAgain)) {
@@ -202,8 +200,6 @@ process(connection, batch);
     private boolean isOutage(@Nullable Throwable error, FailurePolicy policy) {
         return policy.mayBeOutage(error) && context.database().confirmOutage(new SQLException(error));
     }
-
-    
 
     /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
     private void claimAgain(Connection connection, KeyBatch batch, RowDecision decision) {

@@ -1,11 +1,11 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.SharedClaim;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.KeyQueue;
 import io.tailrace.executor.queue.RowTask;
@@ -111,7 +111,9 @@ final class SharedTransactionRunner {
             }
             // Each command gets one try in a shared transaction.
             task.runAlone();
-            Optional<Claim> taken = skippedKeys.contains(key) ? Optional.empty() : claims.take(task.record().row(), task.record().name());
+            Optional<Claim> taken = skippedKeys.contains(key)
+                    ? Optional.empty()
+                    : claims.take(task.record().row(), task.record().name());
             if (taken.isEmpty()) {
                 Optional.ofNullable(key).ifPresent(skippedKeys::add);
                 continue;
@@ -119,7 +121,9 @@ final class SharedTransactionRunner {
             Claim claim = taken.get();
             CommandHandler handler = handlers.findHandler(claim).orElseThrow();
             if (FailurePolicy.ifMalformed(claim.requireRow()).isPresent()
-                    || !permit.covers(RowClaimer.flowOf(claim)) || !permit.start() || !invoker.call(handler, connection, claim, timeout).isSuccess()) {
+                    || !permit.covers(RowClaimer.flowOf(claim))
+                    || !permit.start()
+                    || !invoker.call(handler, connection, claim, timeout).isSuccess()) {
                 return false;
             }
             ran.put(task, claim);

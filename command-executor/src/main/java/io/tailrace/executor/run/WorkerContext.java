@@ -1,19 +1,19 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.limit.Admission;
-import io.tailrace.executor.queue.RowTask;
-import io.tailrace.executor.limit.Limits;
-import java.util.Objects;
-import io.tailrace.executor.claim.Claim;
-import java.time.Duration;
-import io.tailrace.contract.retry.ErrorDetails;
-import io.tailrace.executor.claim.RowDecision;
 import com.zaxxer.hikari.HikariDataSource;
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.consumer.PeerDiscovery;
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Limits;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.pause.PauseManager;
+import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.scrub.RowScrubber;
+import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,16 +50,25 @@ public record WorkerContext(
     RowDecision reportToBreaker(Claim claim, boolean probe, HandlerOutcome outcome, RowDecision decision) {
         ErrorDetails error = decision.errorDetails();
         String key = Objects.requireNonNullElseGet(claim.requireRow().orderingKey(), claim.id()::toString);
-        if (decision instanceof RowDecision.Wait wait && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE && error != null) {
-            Duration retryAfter = Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
+        if (decision instanceof RowDecision.Wait wait
+                && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE
+                && error != null) {
+            Duration retryAfter =
+                    Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
             pauses.onUnavailable(claim, key, error.message(), retryAfter, probe);
             return probe ? new RowDecision.Pause(claim.name(), error) : decision;
         }
         if (outcome.isTimeout() && error != null) {
-            // The attempt stays used, also by a probe: the row itself may be what takes too long. So may its tenant, which
+            // The attempt stays used, also by a probe: the row itself may be what takes too long. So may its tenant,
+            // which
             // must not pause the name for the others.
             String tenant = claim.requireRow().origin().tenantId();
-            pauses.onUnavailable(claim, Objects.requireNonNullElse(tenant, key), error.message(), PauseManager.FAILED_PROBE_DELAY, probe);
+            pauses.onUnavailable(
+                    claim,
+                    Objects.requireNonNullElse(tenant, key),
+                    error.message(),
+                    PauseManager.FAILED_PROBE_DELAY,
+                    probe);
         } else if (!(decision instanceof RowDecision.ClaimAgain)) {
             pauses.onResult(claim, probe, false);
         }

@@ -1,7 +1,5 @@
 package io.tailrace.executor.webhook;
 
-import java.net.http.HttpTimeoutException;
-import io.tailrace.executor.run.NoAnswer;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.record.Bytes;
@@ -9,9 +7,11 @@ import io.tailrace.executor.handler.ExternalContext;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.run.NoAnswer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -88,7 +88,8 @@ public final class WebhookHandler implements ExternalHandler {
         } catch (WebhookClient.NonPublicAddressException e) {
             return Result.rejected(String.valueOf(e.getMessage()));
         } catch (WebhookClient.NoResponseException sent) {
-            String problem = "the request to %s was sent but got no valid response (%s)".formatted(client.host(), sent.getMessage());
+            String problem = "the request to %s was sent but got no valid response (%s)"
+                    .formatted(client.host(), sent.getMessage());
             if (sent.getCause() instanceof HttpTimeoutException) {
                 throw new NoAnswer(problem);
             }

@@ -1,21 +1,22 @@
 package io.tailrace.executor.claim;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.config.LimitConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.limit.TestLimits;
+import io.tailrace.postgres.Sql;
+import io.tailrace.schema.Scope;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import java.sql.Connection;
-import io.tailrace.contract.config.LimitConfig;
-import java.util.List;
-import io.tailrace.testkit.RealParts;
-import java.sql.SQLException;
-import io.tailrace.schema.Scope;
-import io.tailrace.postgres.Sql;
-import io.tailrace.testkit.Stack;
-import io.tailrace.contract.name.TableNames;
 import org.junit.jupiter.api.Test;
-import io.tailrace.executor.limit.TestLimits;
-import io.tailrace.contract.name.Topics;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests which parked commands are woken. Stored times are moved instead of waited for. */
 @RealParts
@@ -45,7 +46,8 @@ class ParkingTest {
 
     @BeforeEach
     void reset() throws SQLException {
-        stack.execute("DELETE FROM tailrace.internal_command; DELETE FROM tailrace.limit_backlog; DELETE FROM tailrace.limit_woken");
+        stack.execute(
+                "DELETE FROM tailrace.internal_command; DELETE FROM tailrace.limit_backlog; DELETE FROM tailrace.limit_woken");
         table.confirm(connection, LIMIT, 2);
     }
 
@@ -60,7 +62,8 @@ class ParkingTest {
         stack.execute(COMPLETE);
         assertThat(wake()).containsExactly("a7");
         wake();
-        assertThat(Sql.isTrue(connection, "SELECT binding FROM tailrace.list_limits()")).isFalse();
+        assertThat(Sql.isTrue(connection, "SELECT binding FROM tailrace.list_limits()"))
+                .isFalse();
     }
 
     @Test
@@ -89,12 +92,15 @@ class ParkingTest {
         park(TestLimits.perTenant(LIMIT), "a/b ", 5);
 
         assertThat(wake()).containsExactly("1", "2", "a/b 1", "a/b 2");
-        assertThat(Sql.list(connection, "SELECT DISTINCT tenant FROM tailrace.binding_limits()", row -> row.getString(1))).containsExactlyInAnyOrder("", "a/b ");
+        assertThat(Sql.list(
+                        connection, "SELECT DISTINCT tenant FROM tailrace.binding_limits()", row -> row.getString(1)))
+                .containsExactlyInAnyOrder("", "a/b ");
     }
 
     @Test
     void removedLimitWakesItsRowsButDowntimeDoesNot() throws SQLException {
-        String dayPasses = "UPDATE tailrace.limit_rule SET confirmed_at = confirmed_at - interval '1 day', doubted_at = doubted_at - interval '1 day'";
+        String dayPasses =
+                "UPDATE tailrace.limit_rule SET confirmed_at = confirmed_at - interval '1 day', doubted_at = doubted_at - interval '1 day'";
         park(LIMIT, "a", 5);
         stack.execute(dayPasses);
         assertThat(pauses.dispatchResumed(connection, 100)).isZero();
@@ -116,6 +122,9 @@ class ParkingTest {
     /** Returns the tenant and place of each pending row that is awake afterwards. */
     private List<String> wake() throws SQLException {
         table.wake(connection);
-        return Sql.list(connection, "SELECT tenant_id || place FROM tailrace.internal_command" + AWAKE + " ORDER BY 1", row -> row.getString(1));
+        return Sql.list(
+                connection,
+                "SELECT tenant_id || place FROM tailrace.internal_command" + AWAKE + " ORDER BY 1",
+                row -> row.getString(1));
     }
 }

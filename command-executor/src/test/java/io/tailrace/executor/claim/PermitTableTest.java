@@ -1,28 +1,29 @@
 package io.tailrace.executor.claim;
 
-import io.tailrace.postgres.AdvisoryLocks;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import io.tailrace.executor.claim.PermitTable.Ask;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import java.sql.Connection;
-import java.time.Duration;
-import java.util.List;
-import io.tailrace.contract.name.NamePattern;
-import java.util.Objects;
-import java.util.OptionalLong;
-import io.tailrace.testkit.RealParts;
-import java.sql.SQLException;
-import io.tailrace.schema.Scope;
-import io.tailrace.postgres.Sql;
-import io.tailrace.testkit.Stack;
-import io.tailrace.contract.name.TableNames;
-import org.junit.jupiter.api.Test;
-import io.tailrace.executor.limit.TestLimits;
-import java.util.UUID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.name.NamePattern;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.executor.claim.PermitTable.Ask;
+import io.tailrace.executor.limit.TestLimits;
+import io.tailrace.postgres.AdvisoryLocks;
+import io.tailrace.postgres.Sql;
+import io.tailrace.schema.Scope;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Tests how the database deals permits among executors. Stored times are moved instead of waited for. */
 @RealParts
@@ -141,7 +142,9 @@ class PermitTableTest {
     @Test
     void shortageIsShownForEveryVersionOfName() throws SQLException {
         table.confirm(connection, TestLimits.running("l", 1, "mail"), 2);
-        String binds = "SELECT count(*) = 1 FROM tailrace.binding_limits() WHERE subscription = ? AND tenant IS NULL AND " + NamePattern.sqlMatches("pattern", "?");
+        String binds =
+                "SELECT count(*) = 1 FROM tailrace.binding_limits() WHERE subscription = ? AND tenant IS NULL AND "
+                        + NamePattern.sqlMatches("pattern", "?");
         grant(first, running(1, 0, 1));
         assertThat(Sql.isTrue(connection, binds, channel, "mail")).isFalse();
         grant(second, waiting(1));
@@ -149,20 +152,25 @@ class PermitTableTest {
         assertThat(Sql.isTrue(connection, binds, channel, "mail")).isTrue();
         assertThat(Sql.isTrue(connection, binds, channel, "mail.v12")).isTrue();
         assertThat(Sql.isTrue(connection, binds, channel, "mail.verify")).isFalse();
-        assertThat(Sql.isTrue(connection, "SELECT binding FROM tailrace.list_limits() WHERE subscription = ?", channel)).isTrue();
+        assertThat(Sql.isTrue(connection, "SELECT binding FROM tailrace.list_limits() WHERE subscription = ?", channel))
+                .isTrue();
     }
 
     @Test
     void upgradeGrantsFunctionsToExecutors() throws SQLException {
         String role = stack.namespace();
-        stack.execute("CREATE ROLE " + role, "GRANT USAGE ON SCHEMA tailrace TO " + role, "GRANT EXECUTE ON FUNCTION tailrace.claim_command TO " + role,
+        stack.execute(
+                "CREATE ROLE " + role,
+                "GRANT USAGE ON SCHEMA tailrace TO " + role,
+                "GRANT EXECUTE ON FUNCTION tailrace.claim_command TO " + role,
                 "UPDATE tailrace.schema_version SET checksum = 'older' WHERE description = 'R__parking'");
         Sql.run(presence, "SET ROLE " + role);
         assertThat(table.findProblem(presence).orElse("")).contains("GRANT EXECUTE", role);
         ClaimDatabase.migrate(stack, Scope.ALL);
 
         assertThat(table.findProblem(presence)).isEmpty();
-        assertThat(table.sync(presence, first, 1, List.of(rate(1, 1))).granted()).containsValue(1);
+        assertThat(table.sync(presence, first, 1, List.of(rate(1, 1))).granted())
+                .containsValue(1);
     }
 
     private int grantAfterTwoSeconds() throws SQLException {
@@ -172,7 +180,8 @@ class PermitTableTest {
     }
 
     private int grant(UUID executor, Ask ask) throws SQLException {
-        return Objects.requireNonNull(table.sync(connection, executor, 1, List.of(ask)).granted().get(ask.bucket()));
+        return Objects.requireNonNull(
+                table.sync(connection, executor, 1, List.of(ask)).granted().get(ask.bucket()));
     }
 
     private static Ask running(int capacity, int held, int need) {
@@ -180,7 +189,16 @@ class PermitTableTest {
     }
 
     private static Ask waiting(int hours) {
-        return new Ask("l/running", 1, Duration.ZERO, 0, 1, 1, 0, OptionalLong.of(System.nanoTime() - hours * HOUR.toNanos()), true);
+        return new Ask(
+                "l/running",
+                1,
+                Duration.ZERO,
+                0,
+                1,
+                1,
+                0,
+                OptionalLong.of(System.nanoTime() - hours * HOUR.toNanos()),
+                true);
     }
 
     private static Ask rate(int need, int starts) {

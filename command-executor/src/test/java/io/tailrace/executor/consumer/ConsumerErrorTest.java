@@ -1,6 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.executor.queue.WorkerCounts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +9,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.ExecutorTestConfigs;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.KeyedWorkerPool;
+import io.tailrace.executor.queue.WorkerCounts;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,26 +1,27 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.contract.record.Bytes;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import io.tailrace.executor.queue.DueRecord;
-import net.jqwik.api.ForAll;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.broker.client.KafkaHeaders;
-import java.util.List;
 import io.tailrace.contract.name.Namespace;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import io.tailrace.contract.record.PayloadForm;
-import net.jqwik.api.Property;
-import io.tailrace.executor.queue.QueuedRecord;
-import java.util.Random;
-import io.tailrace.contract.config.SubscriptionConfig;
-import org.junit.jupiter.api.Test;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.executor.queue.QueuedRecord;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
-import static org.assertj.core.api.Assertions.assertThat;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.record.TimestampType;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 class RecordPackerTest {
 
@@ -29,8 +30,10 @@ class RecordPackerTest {
     @Property(tries = 200)
     void unpacksEventAsItWasDecoded(@ForAll long seed) throws Exception {
         Random random = new Random(seed);
-        EventDecoder decoder = new EventDecoder(new SubscriptionConfig("billing", List.of("sales.*")), TOPICS, "shop/db", 12);
-        ConsumerRecord<byte[], byte[]> record = record("shop.events.sales", random, random.nextBoolean() ? null : text(random));
+        EventDecoder decoder =
+                new EventDecoder(new SubscriptionConfig("billing", List.of("sales.*")), TOPICS, "shop/db", 12);
+        ConsumerRecord<byte[], byte[]> record =
+                record("shop.events.sales", random, random.nextBoolean() ? null : text(random));
         DueRecord due = decoder.decode(record);
 
         QueuedRecord packed = new RecordPacker(decoder, headers(random)).pack(due.partition(), record, due);
@@ -57,7 +60,13 @@ class RecordPackerTest {
 
     private static ConsumerRecord<byte[], byte[]> record(String topic, Random random, @Nullable String payload) {
         return new ConsumerRecord<>(
-                topic, 1, random.nextInt(1000), random.nextInt(1000), TimestampType.CREATE_TIME, 0, 0,
+                topic,
+                1,
+                random.nextInt(1000),
+                random.nextInt(1000),
+                TimestampType.CREATE_TIME,
+                0,
+                0,
                 Bytes.utf8(text(random)).array(),
                 payload == null ? null : Bytes.utf8(payload).array(),
                 KafkaHeaders.toKafka(headers(random)),
@@ -72,7 +81,8 @@ class RecordPackerTest {
                 .put(HeaderName.SEQ, "1:" + random.nextInt(200));
         List<String> names = List.of(HeaderName.CE_TENANTID.key(), HeaderName.CE_PARTITIONKEY.key(), "größe", "");
         for (int i = random.nextInt(6); i > 0; i--) {
-            headers.add(names.get(random.nextInt(names.size())), random.nextInt(5) == 0 ? null : Bytes.utf8(text(random)));
+            headers.add(
+                    names.get(random.nextInt(names.size())), random.nextInt(5) == 0 ? null : Bytes.utf8(text(random)));
         }
         return headers.build();
     }

@@ -1,28 +1,29 @@
 package io.tailrace.executor.limit;
 
-import io.tailrace.executor.claim.PermitTable.Answer;
-import io.tailrace.executor.claim.PermitTable.Ask;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import io.tailrace.executor.queue.Flow;
-import java.util.function.Function;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.stream.IntStream;
-import io.tailrace.contract.config.LimitConfig;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import io.tailrace.executor.queue.Scope;
-import java.util.Set;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
-import io.tailrace.contract.name.Topics;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.tailrace.executor.limit.TestLimits.perTenant;
 import static io.tailrace.executor.limit.TestLimits.rate;
 import static io.tailrace.executor.limit.TestLimits.running;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.config.LimitConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.claim.PermitTable.Answer;
+import io.tailrace.executor.claim.PermitTable.Ask;
+import io.tailrace.executor.queue.Flow;
+import io.tailrace.executor.queue.Scope;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 /** Tests one executor's decisions in simulated time. Unless a test says otherwise, it is granted all that it wants. */
 class LimiterTest {
@@ -179,11 +180,15 @@ class LimiterTest {
     @Test
     void manyTenantsAreAskedForInPartsAndForgotten() {
         limiter = limiterOf(perTenant(running("each", 1, "*")));
-        List<Scope.OfOrigin> tenants = IntStream.range(0, 500).mapToObj(n -> scope("a", n + "\0" + "x".repeat(100))).toList();
+        List<Scope.OfOrigin> tenants = IntStream.range(0, 500)
+                .mapToObj(n -> scope("a", n + "\0" + "x".repeat(100)))
+                .toList();
         tenants.forEach(this::assertWaits);
         millis++;
 
-        assertThat(sync(Ask::want)).hasSize(Limiter.MAX_ASKS).allSatisfy(ask -> assertThat(ask.bucket()).doesNotContain("\0").hasSizeLessThan(100));
+        assertThat(sync(Ask::want))
+                .hasSize(Limiter.MAX_ASKS)
+                .allSatisfy(ask -> assertThat(ask.bucket()).doesNotContain("\0").hasSizeLessThan(100));
         pass(40);
         tenants.forEach(tenant -> permit(tenant).release());
         pass(3000);
@@ -209,7 +214,8 @@ class LimiterTest {
 
     private List<Ask> sync(Function<Ask, Integer> grant) {
         Limiter.Sync sync = limiter.nextSync();
-        limiter.onAnswer(sync, new Answer(sync.asks().stream().collect(Collectors.toMap(Ask::bucket, grant)), Set.of()));
+        limiter.onAnswer(
+                sync, new Answer(sync.asks().stream().collect(Collectors.toMap(Ask::bucket, grant)), Set.of()));
         return sync.asks();
     }
 
@@ -225,7 +231,10 @@ class LimiterTest {
     }
 
     private Limiter limiterOf(LimitConfig... limits) {
-        return new Limiter(new LimitRules(List.of(limits), Topics.COMMANDS), new Suspensions(), () -> TimeUnit.MILLISECONDS.toNanos(millis));
+        return new Limiter(
+                new LimitRules(List.of(limits), Topics.COMMANDS),
+                new Suspensions(),
+                () -> TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
     private final class Suspensions implements Limiter.Effects {

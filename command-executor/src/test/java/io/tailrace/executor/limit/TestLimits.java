@@ -1,12 +1,12 @@
 package io.tailrace.executor.limit;
 
-import java.time.Duration;
 import io.tailrace.contract.config.LimitConfig;
+import io.tailrace.contract.config.LimitConfig.Rate;
+import io.tailrace.contract.name.Topics;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import io.tailrace.contract.config.LimitConfig.Rate;
-import io.tailrace.contract.name.Topics;
 
 /** Builds limits for commands. */
 public final class TestLimits {
@@ -18,7 +18,13 @@ public final class TestLimits {
     }
 
     public static LimitConfig rate(String name, int count, Duration period, String... names) {
-        return new LimitConfig(name, Topics.COMMANDS, List.of(names), OptionalInt.empty(), Optional.of(new Rate(count, period)), false);
+        return new LimitConfig(
+                name,
+                Topics.COMMANDS,
+                List.of(names),
+                OptionalInt.empty(),
+                Optional.of(new Rate(count, period)),
+                false);
     }
 
     public static LimitConfig perTenant(LimitConfig limit) {

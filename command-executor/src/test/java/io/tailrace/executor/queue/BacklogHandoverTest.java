@@ -1,25 +1,27 @@
 package io.tailrace.executor.queue;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.offsets.OffsetMetadata;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import net.jqwik.api.ForAll;
 import java.util.HashMap;
-import java.util.stream.IntStream;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import net.jqwik.api.Property;
 import java.util.Random;
+import java.util.stream.IntStream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests the handover of a partition with more unfinished keys than the offset metadata can list. */
 class BacklogHandoverTest {
 
     private static final Flow LARGE = new Flow("ship", "large");
-    private static final List<Flow> OTHERS = List.of(new Flow("ship", "small"), new Flow("bill", "large"), new Flow("mail", null));
+    private static final List<Flow> OTHERS =
+            List.of(new Flow("ship", "small"), new Flow("bill", "large"), new Flow("mail", null));
 
     private record Row(int offset, Object key, Flow flow) {}
 
@@ -35,7 +37,10 @@ class BacklogHandoverTest {
         // The second owner ends before it has read anything.
         OffsetTracker third = handOver(handOver(first, OffsetMetadata.MAX_CHARS), OffsetMetadata.MAX_CHARS);
 
-        assertThat(topic.stream().filter(row -> offer(third, row)).map(Row::offset).filter(offset -> offset >= 9_999))
+        assertThat(topic.stream()
+                        .filter(row -> offer(third, row))
+                        .map(Row::offset)
+                        .filter(offset -> offset >= 9_999))
                 .containsExactly(9_999, 19_999);
         assertThat(third.unsettledCount()).isEqualTo(10_001);
     }
@@ -44,24 +49,30 @@ class BacklogHandoverTest {
     @Property(tries = 60)
     void skipsNoRowAndKeepsKeyOrder(@ForAll long seed) {
         Random random = new Random(seed);
-        List<Row> topic = IntStream.range(0, 3000).mapToObj(offset -> randomRow(random, offset)).toList();
+        List<Row> topic = IntStream.range(0, 3000)
+                .mapToObj(offset -> randomRow(random, offset))
+                .toList();
         Map<Object, Deque<Row>> unfinished = new HashMap<>();
-        topic.forEach(row -> unfinished.computeIfAbsent(row.key(), any -> new ArrayDeque<>()).add(row));
+        topic.forEach(row ->
+                unfinished.computeIfAbsent(row.key(), any -> new ArrayDeque<>()).add(row));
         Map<Object, Deque<Row>> queued = new LinkedHashMap<>();
         OffsetTracker tracker = tracker(OffsetMetadata.offsetOnly(0));
         int next = 0;
         for (int step = 0; step < 5000 && tracker.commitOffset() < topic.size(); step++) {
             for (int end = Math.min(topic.size(), next + random.nextInt(400)); next < end; next++) {
                 if (offer(tracker, topic.get(next))) {
-                    queued.computeIfAbsent(topic.get(next).key(), any -> new ArrayDeque<>()).add(topic.get(next));
+                    queued.computeIfAbsent(topic.get(next).key(), any -> new ArrayDeque<>())
+                            .add(topic.get(next));
                 }
             }
             next = (int) tracker.nextSeek().orElse(next);
             for (Deque<Row> key : queued.values()) {
-                while (!key.isEmpty() && random.nextInt(100) < (key.getFirst().flow().equals(LARGE) ? 3 : 95)) {
+                while (!key.isEmpty()
+                        && random.nextInt(100) < (key.getFirst().flow().equals(LARGE) ? 3 : 95)) {
                     Row row = key.removeFirst();
                     Deque<Row> owed = Objects.requireNonNull(unfinished.get(row.key()));
-                    assertThat(owed.isEmpty() || row.offset() <= owed.getFirst().offset()).isTrue();
+                    assertThat(owed.isEmpty() || row.offset() <= owed.getFirst().offset())
+                            .isTrue();
                     owed.remove(row);
                     tracker.settle(row.offset());
                 }
@@ -79,7 +90,8 @@ class BacklogHandoverTest {
     private static Row randomRow(Random random, int offset) {
         Flow other = OTHERS.get(random.nextInt(OTHERS.size()));
         return switch (random.nextInt(4)) {
-            case 0 -> new Row(offset, "hot" + random.nextInt(2), offset < 20 ? LARGE : new Flow("hot" + offset / 200, null));
+            case 0 ->
+                new Row(offset, "hot" + random.nextInt(2), offset < 20 ? LARGE : new Flow("hot" + offset / 200, null));
             case 1 -> new Row(offset, offset, LARGE);
             case 2 -> new Row(offset, offset, other);
             default -> new Row(offset, "key" + random.nextInt(300), random.nextInt(200) == 0 ? LARGE : other);

@@ -1,23 +1,15 @@
 package io.tailrace.executor.queue;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.offsets.OffsetMetadata;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Place;
-import io.tailrace.executor.claim.ClaimRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.UUID;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 class KeyedWorkerPoolTest {
@@ -29,7 +21,8 @@ class KeyedWorkerPoolTest {
         CountDownLatch others = new CountDownLatch(3);
         CountDownLatch go = new CountDownLatch(1);
         Map<Long, Boolean> suspects = new ConcurrentHashMap<>();
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(3, false), name -> false, Duration.ofMillis(100))) {
+        try (KeyedWorkerPool queues =
+                new KeyedWorkerPool(WorkerCounts.of(3, false), name -> false, Duration.ofMillis(100))) {
             PartitionAssignment slow = SimulatedWorkers.partition(0);
             PartitionAssignment other = SimulatedWorkers.partition(1);
             queues.startIsolation(other);
@@ -39,7 +32,9 @@ class KeyedWorkerPoolTest {
                         long offset = queue.head().record().offset();
                         suspects.put(offset, queue.head().isSuspect());
                         others.countDown();
- if (offset == 1) { awaitUninterruptibly(go); }
+                        if (offset == 1) {
+                            awaitUninterruptibly(go);
+                        }
                         queue.head().finish();
                         return Duration.ZERO;
                     },

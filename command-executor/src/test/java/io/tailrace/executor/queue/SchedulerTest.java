@@ -1,16 +1,17 @@
 package io.tailrace.executor.queue;
 
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
-import java.util.stream.IntStream;
-import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Set;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.tailrace.executor.queue.SimulatedWorkers.HANGS;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.executor.queue.SimulatedWorkers.Row;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** All times are simulated, in milliseconds. */
 class SchedulerTest {
@@ -58,8 +59,8 @@ class SchedulerTest {
     @Test
     void slowKeysDoNotHoldUpTheirOwnFlow() {
         workers.add(INNOCENT, 30, 50, 1000);
- // A key is known to be slow only after its first row.
- workers.run(10_000);
+        // A key is known to be slow only after its first row.
+        workers.run(10_000);
 
         assertThat(workers.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
     }
@@ -92,7 +93,8 @@ class SchedulerTest {
         List<Row> quick = workers.add(INNOCENT, 20_000, 1, 2);
         workers.run(5000);
 
-        assertThat(List.of(started(slow) * 50, started(quick) * 2)).allSatisfy(used -> assertThat(used).isBetween(19_000L, 21_000L));
+        assertThat(List.of(started(slow) * 50, started(quick) * 2))
+                .allSatisfy(used -> assertThat(used).isBetween(19_000L, 21_000L));
     }
 
     @Test
@@ -103,7 +105,9 @@ class SchedulerTest {
             workers.run(1);
         }
 
-        assertThat(started(backlog)).as("more than those that came before the stream").isGreaterThan(8);
+        assertThat(started(backlog))
+                .as("more than those that came before the stream")
+                .isGreaterThan(8);
     }
 
     @Test
@@ -113,7 +117,8 @@ class SchedulerTest {
         List<Row> transactional = workers.add(NOISY, 100, 1, HANGS);
         workers.run(1000);
 
-        assertThat(List.of(started(hanging), started(other), started(transactional))).containsOnly(8L);
+        assertThat(List.of(started(hanging), started(other), started(transactional)))
+                .containsOnly(8L);
     }
 
     @Test
@@ -182,7 +187,10 @@ class SchedulerTest {
         Row writtenAfterCrash = workers.add(new Flow("export", null), 1, 1, 1).get(0);
         workers.run(10);
 
-        assertThat(backlog).allMatch(Row::hasStarted).filteredOn(row -> row.wasSuspect).hasSize(8);
+        assertThat(backlog)
+                .allMatch(Row::hasStarted)
+                .filteredOn(row -> row.wasSuspect)
+                .hasSize(8);
         assertThat(old.wasSuspect).isTrue();
         assertThat(writtenAfterCrash.wasSuspect).isFalse();
     }

@@ -1,23 +1,24 @@
 package io.tailrace.executor.queue;
 
-import java.util.ArrayList;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.executor.claim.ClaimRequest;
-import java.util.HashMap;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.queue.ReadyKeys.Turn;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import io.tailrace.broker.offsets.OffsetMetadata;
 import java.util.OptionalLong;
-import io.tailrace.contract.record.Place;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
-import java.util.UUID;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.tailrace.executor.queue.ReadyKeys.Turn;
 
 /** Carries out a {@link Scheduler}'s decisions in simulated time, in steps of a millisecond. */
 final class SimulatedWorkers implements AutoCloseable {
@@ -65,7 +66,8 @@ final class SimulatedWorkers implements AutoCloseable {
 
     static PartitionAssignment partition(int number) {
         return new PartitionAssignment(
-                new TopicPartition("due", number), new OffsetTracker(OffsetMetadata.offsetOnly(0), () -> Long.MAX_VALUE));
+                new TopicPartition("due", number),
+                new OffsetTracker(OffsetMetadata.offsetOnly(0), () -> Long.MAX_VALUE));
     }
 
     static DueRecord record(PartitionAssignment partition, long offset, Flow flow, boolean fromLane) {
@@ -75,7 +77,10 @@ final class SimulatedWorkers implements AutoCloseable {
                 offset,
                 Bytes.utf8(id.toString()),
                 null,
-                Headers.builder().put(HeaderName.CE_TYPE, flow.name()).putIfPresent(HeaderName.CE_TENANTID, flow.tenant()).build(),
+                Headers.builder()
+                        .put(HeaderName.CE_TYPE, flow.name())
+                        .putIfPresent(HeaderName.CE_TENANTID, flow.tenant())
+                        .build(),
                 fromLane,
                 new ClaimRequest(id, "ns/db", null, new Place(1, offset), 0, OptionalLong.empty(), false, null));
     }

@@ -1,16 +1,19 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.claim.RowDecision;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import io.tailrace.executor.claim.RowDecision;
+import org.junit.jupiter.api.Test;
 
 class ClaimStateTest {
 
     @Test
     void refusesTransitionFromAnotherPhase() {
         ClaimState state = new ClaimState();
-        assertThatIllegalStateException().isThrownBy(() -> state.recordCall(null)).withMessageContaining("Due, not Leased");
+        assertThatIllegalStateException()
+                .isThrownBy(() -> state.recordCall(null))
+                .withMessageContaining("Due, not Leased");
         assertThatIllegalStateException().isThrownBy(state::dropLease);
 
         RowDecision decision = FailurePolicy.CRASHED_IN_LAST_ATTEMPT;

@@ -1,10 +1,10 @@
 package io.tailrace.schema;
 
-import java.util.Optional;
 import io.tailrace.contract.Sha256;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -34,10 +34,20 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     static final Migration SCHEDULES =
             versioned(15, "schedules", Scope.ALL, "recurring_command", "recurring_occurrence");
 
-    private static final Migration PERMITS = versioned(16, "permits", Scope.ALL, "limit_rule", "limit_executor", "limit_share", "limit_spent", "limit_backlog", "limit_woken");
+    private static final Migration PERMITS = versioned(
+            16,
+            "permits",
+            Scope.ALL,
+            "limit_rule",
+            "limit_executor",
+            "limit_share",
+            "limit_spent",
+            "limit_backlog",
+            "limit_woken");
 
     /** The repeatable files that an existing schema gets only with a later version. */
-    private static final Map<String, Migration> INTRODUCED_BY = Map.of("R__schedules", SCHEDULES, "R__schedule_runs", SCHEDULES, "R__permits", PERMITS, "R__parking", PERMITS);
+    private static final Map<String, Migration> INTRODUCED_BY = Map.of(
+            "R__schedules", SCHEDULES, "R__schedule_runs", SCHEDULES, "R__permits", PERMITS, "R__parking", PERMITS);
 
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
     static final List<Migration> ALL = List.of(
@@ -115,7 +125,9 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     static boolean isNewFunction(String signature, MigrationHistory history) {
         String name = SqlTemplate.literal(signature.substring(0, signature.indexOf('(')));
         return ALL.stream()
-                .filter(file -> Optional.ofNullable(INTRODUCED_BY.get(file.description())).filter(history::needs).isPresent())
+                .filter(file -> Optional.ofNullable(INTRODUCED_BY.get(file.description()))
+                        .filter(history::needs)
+                        .isPresent())
                 .anyMatch(file -> file.functionNames().contains(name));
     }
 

@@ -68,7 +68,13 @@ class RolesTest {
                             "SELECT tailrace.settle_schedules(true)",
                             "SELECT tailrace.measure_schedules(1)",
                             "SELECT tailrace.rewind_schedules()")),
-            Map.entry("List limits, or change what they count", List.of("SELECT tailrace.list_limits()", "SELECT tailrace.sync_permits('commands', :id, 1, '[]')", "SELECT tailrace.wake_limited('commands')", "DELETE FROM tailrace.limit_spent")),
+            Map.entry(
+                    "List limits, or change what they count",
+                    List.of(
+                            "SELECT tailrace.list_limits()",
+                            "SELECT tailrace.sync_permits('commands', :id, 1, '[]')",
+                            "SELECT tailrace.wake_limited('commands')",
+                            "DELETE FROM tailrace.limit_spent")),
             Map.entry(
                     "Read the key that signs messages",
                     List.of("SELECT FROM tailrace.message_signing WHERE key IS NOT NULL")),

@@ -327,8 +327,8 @@ final class ConfigKeys {
             ValueType.NUMBER.between(1, 1000),
             8,
             "How many command handlers run at the same time for each source, apart from spare and external workers."
- + " Each worker needs a database connection."
- + " More workers do not speed up a single key, because its commands run one at a time.");
+                    + " Each worker needs a database connection."
+                    + " More workers do not speed up a single key, because its commands run one at a time.");
     static final RetryKeys EXECUTOR_RETRY = retry("executor.retry", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, null);
     static final RetryKeys RETRY_BY_NAME =
             retry("executor.retry-by-name.*", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, "as in `executor.retry`");
@@ -493,15 +493,39 @@ final class ConfigKeys {
             "the only source",
             "The name of the source that gets the commands. It is required if there are several."));
 
-    static final ConfigKey<String> LIMIT_COMMANDS = add(new ConfigKey<>("limits.*.commands", ValueType.NAMES, null, "none",
- "The command names or patterns that are counted together. Set either this or `subscription`."));
-    static final ConfigKey<String> LIMIT_SUBSCRIPTION = add(new ConfigKey<>("limits.*.subscription", ValueType.TEXT, null, "none", "The subscription whose handlers are limited."));
-    static final ConfigKey<String> LIMIT_EVENTS = add(new ConfigKey<>("limits.*.events", ValueType.NAMES, null, "all", "The event names or patterns of that subscription that are counted together."));
-    static final ConfigKey<Integer> LIMIT_MAX_RUNNING = add(new ConfigKey<>("limits.*.max-running", ValueType.NUMBER.between(1, 1_000_000), null, "none", "How many handlers may run at the same time."));
-    static final ConfigKey<String> LIMIT_RATE = add(new ConfigKey<>("limits.*.rate", ValueType.TEXT, null, "none",
- "How many runs may start in any period, such as `5/s`, `100/m` or `10/30s`. The period is 100ms to 1d."
- + " Failed runs count too, and all runs of a period may start at once."));
-    static final ConfigKey<String> LIMIT_PER = add(new ConfigKey<>("limits.*.per", ValueType.oneOf(List.of("tenant")), null, "none", "Counts each tenant separately. The rows without a tenant count as one tenant."));
+    static final ConfigKey<String> LIMIT_COMMANDS = add(new ConfigKey<>(
+            "limits.*.commands",
+            ValueType.NAMES,
+            null,
+            "none",
+            "The command names or patterns that are counted together. Set either this or `subscription`."));
+    static final ConfigKey<String> LIMIT_SUBSCRIPTION = add(new ConfigKey<>(
+            "limits.*.subscription", ValueType.TEXT, null, "none", "The subscription whose handlers are limited."));
+    static final ConfigKey<String> LIMIT_EVENTS = add(new ConfigKey<>(
+            "limits.*.events",
+            ValueType.NAMES,
+            null,
+            "all",
+            "The event names or patterns of that subscription that are counted together."));
+    static final ConfigKey<Integer> LIMIT_MAX_RUNNING = add(new ConfigKey<>(
+            "limits.*.max-running",
+            ValueType.NUMBER.between(1, 1_000_000),
+            null,
+            "none",
+            "How many handlers may run at the same time."));
+    static final ConfigKey<String> LIMIT_RATE = add(new ConfigKey<>(
+            "limits.*.rate",
+            ValueType.TEXT,
+            null,
+            "none",
+            "How many runs may start in any period, such as `5/s`, `100/m` or `10/30s`. The period is 100ms to 1d."
+                    + " Failed runs count too, and all runs of a period may start at once."));
+    static final ConfigKey<String> LIMIT_PER = add(new ConfigKey<>(
+            "limits.*.per",
+            ValueType.oneOf(List.of("tenant")),
+            null,
+            "none",
+            "Counts each tenant separately. The rows without a tenant count as one tenant."));
 
     static final ConfigKey<String> REDACT_EVENTS = key(
             "redact.events.*",

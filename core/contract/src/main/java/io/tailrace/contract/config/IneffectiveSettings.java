@@ -1,6 +1,5 @@
 package io.tailrace.contract.config;
 
-import java.util.function.BiConsumer;
 import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 

@@ -1,13 +1,13 @@
 package io.tailrace.contract.config;
 
-import java.util.ArrayList;
-import java.time.Duration;
-import java.util.List;
 import io.tailrace.contract.name.NamePattern;
+import io.tailrace.contract.name.RowName;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
-import io.tailrace.contract.name.RowName;
 
 /**
  * Bounds how many handlers of some names run at once, or how often they start, across all executors of a source.
@@ -16,7 +16,13 @@ import io.tailrace.contract.name.RowName;
  * @param names command or event names, or {@linkplain NamePattern patterns}; they are counted together
  * @param perTenant whether each tenant is counted separately; the rows without a tenant then count as one tenant
  */
-public record LimitConfig(String name, String channel, List<String> names, OptionalInt maxRunning, Optional<Rate> rate, boolean perTenant) {
+public record LimitConfig(
+        String name,
+        String channel,
+        List<String> names,
+        OptionalInt maxRunning,
+        Optional<Rate> rate,
+        boolean perTenant) {
 
     /** Begins the column {@code hold} of a row that a limit has parked. No valid name contains a space. */
     public static final String HOLD_PREFIX = "limit ";
@@ -45,13 +51,16 @@ public record LimitConfig(String name, String channel, List<String> names, Optio
         names = List.copyOf(names);
         maxRunning.ifPresent(ConfigKeys.LIMIT_MAX_RUNNING::validate);
         if (!name.matches("[a-z0-9][a-z0-9_-]{0,63}")) {
-            throw new IllegalArgumentException("invalid limit name '%s': use 1 to 64 of a-z, 0-9, '_' and '-', starting with a letter or digit".formatted(name));
+            throw new IllegalArgumentException(
+                    "invalid limit name '%s': use 1 to 64 of a-z, 0-9, '_' and '-', starting with a letter or digit"
+                            .formatted(name));
         }
         if (names.isEmpty()) {
             throw new IllegalArgumentException("limit '%s' must list at least one name or pattern".formatted(name));
         }
         if (rate.isEmpty() && maxRunning.isEmpty()) {
-            throw new IllegalArgumentException("limit '%s' limits nothing; set max-running, rate or both".formatted(name));
+            throw new IllegalArgumentException(
+                    "limit '%s' limits nothing; set max-running, rate or both".formatted(name));
         }
     }
 
@@ -63,7 +72,11 @@ public record LimitConfig(String name, String channel, List<String> names, Optio
     /** Whether the limit applies to a name of its channel. A listed name without a version covers all versions. */
     public boolean matches(String rowName) {
         return NamePattern.best(names, rowName).isPresent()
-                || RowName.command(rowName).name().map(RowName::unversioned).filter(names::contains).isPresent();
+                || RowName.command(rowName)
+                        .name()
+                        .map(RowName::unversioned)
+                        .filter(names::contains)
+                        .isPresent();
     }
 
     /** Returns a text such as {@code max-running 20, rate 5/s} or {@code max-running 1 per tenant}. */

@@ -1,16 +1,16 @@
 package io.tailrace.contract.config;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.regex.Pattern;
-import java.util.Set;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.LimitConfig.Rate;
 import io.tailrace.contract.config.ValueType.InvalidValueException;
+import io.tailrace.contract.name.Topics;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Reads the section {@code limits}. */
 final class LimitsReader {
@@ -34,7 +34,9 @@ final class LimitsReader {
                 name,
                 channel.get(),
                 section.has("commands") ? commands.get() : events.get(),
-                section.has("max-running") ? OptionalInt.of(section.get(ConfigKeys.LIMIT_MAX_RUNNING)) : OptionalInt.empty(),
+                section.has("max-running")
+                        ? OptionalInt.of(section.get(ConfigKeys.LIMIT_MAX_RUNNING))
+                        : OptionalInt.empty(),
                 section.has("rate") ? Optional.of(rate.get()) : Optional.empty(),
                 section.has(ConfigKeys.LIMIT_PER.name())));
     }
@@ -63,11 +65,14 @@ final class LimitsReader {
     private static Rate parseRate(String text) {
         Matcher parts = RATE.matcher(text);
         if (!parts.matches()) {
-            throw new IllegalArgumentException("rate must be a whole number and a period, such as 5/s, 100/m, 1000/h or 10/30s");
+            throw new IllegalArgumentException(
+                    "rate must be a whole number and a period, such as 5/s, 100/m, 1000/h or 10/30s");
         }
         String period = (parts.group(2).isEmpty() ? "1" : parts.group(2)) + parts.group(3);
         try {
-            return new Rate(Integer.parseInt(parts.group(1)), ValueType.DURATION.parser().parse(period));
+            return new Rate(
+                    Integer.parseInt(parts.group(1)),
+                    ValueType.DURATION.parser().parse(period));
         } catch (InvalidValueException e) {
             throw new IllegalArgumentException("the period of a rate " + e.problem(), e);
         }

@@ -73,21 +73,37 @@ public record TailraceConfig(
 
     /** Creates a configuration without schedules or limits. */
     public TailraceConfig(
-        Namespace namespace,
-        List<SourceConfig> sources,
-        KafkaConfig kafka,
-        TopicsConfig topics,
-        OutboxConfig outbox,
-        EngineConfig engine,
-        RouterConfig router,
-        ExecutorConfig executor,
-        List<SubscriptionConfig> subscriptions,
-        RedactConfig redact,
-        RetentionConfig retention,
-        HttpConfig http,
-        ConsoleConfig console,
-        VerifyConfig verify) {
-        this(namespace, sources, kafka, topics, outbox, engine, router, executor, subscriptions, redact, retention, http, console, verify, List.of(), List.of());
+            Namespace namespace,
+            List<SourceConfig> sources,
+            KafkaConfig kafka,
+            TopicsConfig topics,
+            OutboxConfig outbox,
+            EngineConfig engine,
+            RouterConfig router,
+            ExecutorConfig executor,
+            List<SubscriptionConfig> subscriptions,
+            RedactConfig redact,
+            RetentionConfig retention,
+            HttpConfig http,
+            ConsoleConfig console,
+            VerifyConfig verify) {
+        this(
+                namespace,
+                sources,
+                kafka,
+                topics,
+                outbox,
+                engine,
+                router,
+                executor,
+                subscriptions,
+                redact,
+                retention,
+                http,
+                console,
+                verify,
+                List.of(),
+                List.of());
     }
 
     /** Creates a configuration with the default settings for verification. */
@@ -238,7 +254,8 @@ public record TailraceConfig(
                 http,
                 console,
                 verify,
-                schedules, limits);
+                schedules,
+                limits);
     }
 
     /** Returns a copy with the given subscriptions. */
@@ -256,8 +273,28 @@ public record TailraceConfig(
         return withLists(sources, subscriptions, schedules, newLimits);
     }
 
-    private TailraceConfig withLists(List<SourceConfig> newSources, List<SubscriptionConfig> newSubscriptions, List<Schedule> newSchedules, List<LimitConfig> newLimits) {
-        return new TailraceConfig(namespace, newSources, kafka, topics, outbox, engine, router, executor, newSubscriptions, redact, retention, http, console, verify, newSchedules, newLimits);
+    private TailraceConfig withLists(
+            List<SourceConfig> newSources,
+            List<SubscriptionConfig> newSubscriptions,
+            List<Schedule> newSchedules,
+            List<LimitConfig> newLimits) {
+        return new TailraceConfig(
+                namespace,
+                newSources,
+                kafka,
+                topics,
+                outbox,
+                engine,
+                router,
+                executor,
+                newSubscriptions,
+                redact,
+                retention,
+                http,
+                console,
+                verify,
+                newSchedules,
+                newLimits);
     }
 
     public List<String> subscriptionNames() {

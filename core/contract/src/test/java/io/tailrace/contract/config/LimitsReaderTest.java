@@ -1,12 +1,13 @@
 package io.tailrace.contract.config;
 
-import org.junit.jupiter.params.provider.CsvSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LimitsReaderTest {
 
@@ -17,11 +18,22 @@ class LimitsReaderTest {
                 "limits.mail", Map.of("subscription", "mailer", "rate", "10/30s", "per", "tenant"),
                 "limits.partner", Map.of("commands", List.of("partner.*", "call"), "max-running", 20, "rate", "5/s")));
 
-        assertThat(config.limits()).map(limit -> limit.channel() + limit.names() + limit.describe())
-                .containsExactly("mailer[*]rate 10/30s per tenant", "commands[partner.*, call]max-running 20, rate 5/s");
-        assertThat(List.of("partner.a", "call", "call.v2", "call.verify", "partner")).filteredOn(config.limits().get(1)::matches).containsExactly("partner.a", "call", "call.v2");
-        assertThat(config.of(config.source()).with(config.executor()).subscribing(config.subscriptions()).scheduling(List.of())).isEqualTo(config);
-        assertThat(IneffectiveSettings.find(config, Set.of("partners.a", "call"))).singleElement().asString().contains("limits.partner", "did you mean partners.*");
+        assertThat(config.limits())
+                .map(limit -> limit.channel() + limit.names() + limit.describe())
+                .containsExactly(
+                        "mailer[*]rate 10/30s per tenant", "commands[partner.*, call]max-running 20, rate 5/s");
+        assertThat(List.of("partner.a", "call", "call.v2", "call.verify", "partner"))
+                .filteredOn(config.limits().get(1)::matches)
+                .containsExactly("partner.a", "call", "call.v2");
+        assertThat(config.of(config.source())
+                        .with(config.executor())
+                        .subscribing(config.subscriptions())
+                        .scheduling(List.of()))
+                .isEqualTo(config);
+        assertThat(IneffectiveSettings.find(config, Set.of("partners.a", "call")))
+                .singleElement()
+                .asString()
+                .contains("limits.partner", "did you mean partners.*");
     }
 
     @ParameterizedTest
@@ -44,7 +56,8 @@ class LimitsReaderTest {
     @Test
     void needsKnownChannel() {
         assertThat(problems("a", Map.of("rate", "5/s"))).contains("set commands or subscription");
-        assertThat(problems("a", Map.of("rate", "5/s", "subscription", "mailer"))).contains("configured subscriptions");
+        assertThat(problems("a", Map.of("rate", "5/s", "subscription", "mailer")))
+                .contains("configured subscriptions");
     }
 
     private static String problems(String name, Map<String, Object> keys) {

@@ -1,6 +1,5 @@
 package io.tailrace.system.deployment;
 
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -35,6 +34,7 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SimpleTimeZone;
 import java.util.TimeZone;
@@ -131,7 +131,8 @@ class ServerSettingsTest {
             stack.execute("ALTER ROLE " + stack.namespace() + " RESET idle_session_timeout");
             migrate(pipeline.config());
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE)
-                    .configure(settings -> settings.section("limits.all", Map.of("commands", List.of("*"), "max-running", 1, "rate", "5/s")));
+                    .configure(settings -> settings.section(
+                            "limits.all", Map.of("commands", List.of("*"), "max-running", 1, "rate", "5/s")));
 
             runWorkload(stack, withPort(pipeline, port).start(PipelineStage.EXECUTOR));
             assertNoSessionSettingsLeaked(pipeline.config());
