@@ -1,12 +1,12 @@
 package io.tailrace.executor.queue;
 
-import java.util.List;
-import java.util.HashSet;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
-import java.util.Set;
 import io.tailrace.executor.queue.ReadyKeys.Kind;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which key runs next. It has neither threads nor a clock; {@link KeyedWorkerPool} carries out its decisions.
@@ -20,6 +20,10 @@ final class Scheduler {
     private static final int BACKOFFS_THAT_KEEP_PLACE = 5;
 
     private final Set<Scope> suspended = new HashSet<>();
+
+    /** Scopes that are suspended again once one of their rows has a turn. */
+    private final Set<Scope> allowedOne = new HashSet<>();
+
     private final Predicate<String> isExternal;
     private final ReadyKeys transactional;
     private final ReadyKeys external;
@@ -58,6 +62,9 @@ final class Scheduler {
         }
         if (turn != null) {
             isolation.onStarted(turn);
+            if (!allowedOne.isEmpty() && allowedOne.contains(turn.head().scope())) {
+                setSuspended(turn.head().scope(), true);
+            }
         }
         return turn;
     }
@@ -65,7 +72,9 @@ final class Scheduler {
     /** @param isReady whether the key has a row that could run at once */
     void finish(Turn turn, boolean isReady, long now) {
         if (isolation.onFinished(turn)) {
-            transactional.remove(turn.line().id::equals, queue -> !isolation.suspects(queue)).forEach(this::add);
+            transactional
+                    .remove(turn.line().id::equals, queue -> !isolation.suspects(queue))
+                    .forEach(this::add);
         }
         if (isReady) {
             add(turn.queue(), turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL, !turn.head().finished);
@@ -83,7 +92,16 @@ final class Scheduler {
         external.remove(any -> true, isRemoved);
     }
 
+    /** See {@link KeyedWorkerPool#allowOne}. */
+    void allowOne(Scope scope) {
+        if (suspended.contains(scope)) {
+            setSuspended(scope, false);
+            allowedOne.add(scope);
+        }
+    }
+
     void setSuspended(Scope scope, boolean isSuspended) {
+        allowedOne.remove(scope);
         if (isSuspended ? suspended.add(scope) : suspended.remove(scope)) {
             keysOf(scope.name()).onSuspensionChanged(scope);
         }
@@ -100,7 +118,8 @@ final class Scheduler {
 
     void endIsolation(PartitionAssignment assignment, Set<Flow> flows) {
         List<KeyQueue> waiting = transactional.remove(
-                line -> line.kind() == Kind.SUSPECT && flows.contains(line.flow()), queue -> queue.assignment() == assignment);
+                line -> line.kind() == Kind.SUSPECT && flows.contains(line.flow()),
+                queue -> queue.assignment() == assignment);
         isolation.onTimeLimit(assignment, flows, waiting);
         waiting.forEach(this::add);
     }
@@ -108,8 +127,6 @@ final class Scheduler {
     void onRevoked(PartitionAssignment assignment) {
         isolation.forget(assignment);
     }
-
-    
 
     boolean hasWaiting() {
         return transactional.hasWaiting() || external.hasWaiting();

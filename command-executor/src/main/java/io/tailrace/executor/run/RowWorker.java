@@ -1,9 +1,5 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.queue.Flow;
-import java.util.concurrent.Semaphore;
-import io.tailrace.executor.queue.WorkerCounts;
-import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
@@ -11,16 +7,18 @@ import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.connection.ManagedConnection;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Transactions;
-import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.queue.KeyQueue;
 import io.tailrace.executor.queue.RowTask;
+import io.tailrace.executor.queue.WorkerCounts;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,17 +59,30 @@ public final class RowWorker {
 
     /** Returns the delay before the queue runs again. */
     public Duration run(KeyQueue queue) {
-        if (shared.run(queue)) {
-            return Duration.ZERO;
+        Admission admission = context.admit(queue.head());
+        if (admission instanceof Permit permit) {
+            try {
+                return shared.run(queue, permit) ? Duration.ZERO : runBatch(new KeyBatch(queue, context, permit));
+            } finally {
+                permit.release();
+            }
         }
-        KeyBatch batch = new KeyBatch(queue, context);
+        return admission instanceof Admission.Wait ? Duration.ZERO : runBatch(new KeyBatch(queue, context, admission));
+    }
+
+    private Duration runBatch(KeyBatch batch) {
         if (!(batch.state().phase() instanceof ClaimState.WithLease)) {
             withConnection(batch, this::processAll);
             // After a backoff the commit of a lease is in doubt, so its handler must not run.
-            if (!(batch.state().phase() instanceof ClaimState.Leased) || !batch.delay().isZero()) {
+            if (!(batch.state().phase() instanceof ClaimState.Leased)
+                    || !batch.delay().isZero()) {
                 return batch.delay();
             }
-            external.call(batch.state());
+            // Without a call, the stamp only returns the lease.
+            if (batch.startRun()) {
+                external.call(batch.state());
+            }
+            batch.releasePermit();
         }
         withConnection(batch, external::stamp);
         return batch.delay();
@@ -82,21 +93,32 @@ public final class RowWorker {
     }
 
     private void processAll(Connection connection, KeyBatch batch) throws SQLException {
-        process(connection, batch);
-        while (batch.advance()) {
-            try {
-                process(connection, batch);
-            } catch (SQLException error) {
-                // Replies for the earlier rows are still sent.
-                connection.rollback();
-                backOff(batch, error);
+        try {
+            process(connection, batch);
+            while (batch.advance()) {
+                try {
+                    process(connection, batch);
+                } catch (SQLException error) {
+                    // Replies for the earlier rows are still sent.
+                    connection.rollback();
+                    backOff(batch, error);
+                }
+            }
+        } finally {
+            // An external handler has yet to run. Other rows must not keep their permit while a reply waits for Kafka.
+            if (!batch.isExternal()) {
+                batch.releasePermit();
             }
         }
         batch.flush(connection, channel.table());
     }
 
     private void process(Connection connection, KeyBatch batch) throws SQLException {
-        RowClaimer.Claimed claimed = claimer.claim(connection, batch.current());
+        RowClaimer.Claimed claimed = claimer.claim(connection, batch.current(), batch.admission());
+        if (claimed.decision() instanceof RowDecision.Readmit) {
+            connection.rollback();
+            return;
+        }
         Claim claim = claimed.claim();
         if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
             stamper.stamp(connection, batch, claim, claimed.decision());
@@ -106,12 +128,16 @@ public final class RowWorker {
         if (isExternal != batch.isExternal()) {
             // The record has another name than its row, and so has reached the wrong kind of worker.
             connection.rollback();
-            batch.current().correctFlow(new Flow(claim.name(), claim.requireRow().origin().tenantId()));
+            batch.current().correctFlow(RowClaimer.flowOf(claim));
             return;
         }
         context.metrics().recordDueLag(claim.requireRow().lagMillis());
         if (isExternal) {
             external.lease(connection, batch, claim, run);
+            return;
+        }
+        if (!batch.startRun()) {
+            claimAgain(connection, batch, new RowDecision.ClaimAgain(BackoffReason.LOST));
             return;
         }
         HandlerOutcome outcome =
@@ -155,7 +181,8 @@ public final class RowWorker {
         boolean outage = rollbackError == null
                 && outcome.abortReason() == HandlerWatchdog.AbortReason.NONE
                 && isOutage(outcome.thrown(), policy);
-        RowDecision decision = context.reportToBreaker(claim, probe, outcome, outage ? OUTAGE : policy.afterRun(outcome, rollbackError));
+        RowDecision decision = context.reportToBreaker(
+                claim, probe, outcome, outage ? OUTAGE : policy.afterRun(outcome, rollbackError));
         // A savepoint does not undo the entities and callbacks that a transaction manager holds.
         boolean undone = rollbackError == null && !ManagedConnection.isManaged(connection);
         if (undone && !(decision instanceof RowDecision.ClaimAgain)) {
@@ -173,8 +200,6 @@ public final class RowWorker {
     private boolean isOutage(@Nullable Throwable error, FailurePolicy policy) {
         return policy.mayBeOutage(error) && context.database().confirmOutage(new SQLException(error));
     }
-
-    
 
     /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
     private void claimAgain(Connection connection, KeyBatch batch, RowDecision decision) {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param sources at least one, in file order, with distinct names and tables
  * @param subscriptions sorted by name, with distinct names
  * @param schedules those of all sources, also in a single-source copy
+ * @param limits with distinct names; each source is counted separately
  */
 public record TailraceConfig(
         Namespace namespace,
@@ -35,7 +36,8 @@ public record TailraceConfig(
         HttpConfig http,
         ConsoleConfig console,
         VerifyConfig verify,
-        List<Schedule> schedules) {
+        List<Schedule> schedules,
+        List<LimitConfig> limits) {
 
     public TailraceConfig {
         Objects.requireNonNull(namespace, "namespace");
@@ -53,6 +55,10 @@ public record TailraceConfig(
         Objects.requireNonNull(console, "console");
         Objects.requireNonNull(verify, "verify");
         schedules = List.copyOf(schedules);
+        limits = List.copyOf(limits);
+        if (limits.stream().map(LimitConfig::name).distinct().count() < limits.size()) {
+            throw new IllegalArgumentException("two limits have the same name; rename one of them");
+        }
         if (sources.isEmpty()) {
             throw new IllegalArgumentException("a configuration needs at least one source");
         }
@@ -65,7 +71,7 @@ public record TailraceConfig(
         });
     }
 
-    /** Creates a configuration without schedules. */
+    /** Creates a configuration without schedules or limits. */
     public TailraceConfig(
             Namespace namespace,
             List<SourceConfig> sources,
@@ -96,6 +102,7 @@ public record TailraceConfig(
                 http,
                 console,
                 verify,
+                List.of(),
                 List.of());
     }
 
@@ -247,14 +254,33 @@ public record TailraceConfig(
                 http,
                 console,
                 verify,
-                schedules);
+                schedules,
+                limits);
     }
 
     /** Returns a copy with the given subscriptions. */
     public TailraceConfig subscribing(List<SubscriptionConfig> newSubscriptions) {
+        return withLists(sources, newSubscriptions, schedules, limits);
+    }
+
+    /** Returns a copy with the given schedules. */
+    public TailraceConfig scheduling(List<Schedule> newSchedules) {
+        return withLists(sources, subscriptions, newSchedules, limits);
+    }
+
+    /** Returns a copy with the given limits. */
+    public TailraceConfig limiting(List<LimitConfig> newLimits) {
+        return withLists(sources, subscriptions, schedules, newLimits);
+    }
+
+    private TailraceConfig withLists(
+            List<SourceConfig> newSources,
+            List<SubscriptionConfig> newSubscriptions,
+            List<Schedule> newSchedules,
+            List<LimitConfig> newLimits) {
         return new TailraceConfig(
                 namespace,
-                sources,
+                newSources,
                 kafka,
                 topics,
                 outbox,
@@ -267,27 +293,8 @@ public record TailraceConfig(
                 http,
                 console,
                 verify,
-                schedules);
-    }
-
-    /** Returns a copy with the given schedules. */
-    public TailraceConfig scheduling(List<Schedule> newSchedules) {
-        return new TailraceConfig(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http,
-                console,
-                verify,
-                newSchedules);
+                newSchedules,
+                newLimits);
     }
 
     public List<String> subscriptionNames() {
@@ -307,22 +314,7 @@ public record TailraceConfig(
 
     /** Returns a copy with the given sources. */
     public TailraceConfig of(List<SourceConfig> newSources) {
-        return new TailraceConfig(
-                namespace,
-                newSources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http,
-                console,
-                verify,
-                schedules);
+        return withLists(newSources, subscriptions, schedules, limits);
     }
 
     /** Returns one single-source configuration per source, in the order of {@link #sources}. */
