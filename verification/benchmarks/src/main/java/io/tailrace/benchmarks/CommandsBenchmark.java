@@ -7,6 +7,7 @@ import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
 import io.tailrace.benchmarks.harness.CommandTrial;
 import io.tailrace.benchmarks.harness.CommandTrial.Outcome;
 import io.tailrace.benchmarks.harness.LatencySummary;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +30,10 @@ final class CommandsBenchmark extends Benchmark {
     private static final int WARM_UP = 60_000;
     private static final Contender TAILRACE = Contender.TAILRACE_COMMANDS;
     private static final List<Contender> PEERS = List.of(Contender.PEER_DB_SCHEDULER, Contender.PEER_SKIP_LOCKED);
+
+    /** Measured only if {@code --contenders} names them. */
+    private static final List<Contender> WITH_LIMIT =
+            List.of(Contender.TAILRACE_COMMANDS_LIMITED, Contender.TAILRACE_OTHER_LIMITED);
 
     /** The scenarios, which {@link CommandTrial} describes. */
     enum Trial {
@@ -93,7 +98,9 @@ final class CommandsBenchmark extends Benchmark {
         options.requireRange("--rate", rate, 1, 10_000);
         options.requireRange("--lead-in", leadIn, 0, 600);
         options.requireRange("--seconds", seconds, 1, 600);
-        options.requireAmong(Contender.COMMANDS);
+        List<Contender> allowed = new ArrayList<>(Contender.COMMANDS);
+        allowed.addAll(WITH_LIMIT);
+        options.requireAmong(allowed);
     }
 
     @Override
@@ -200,7 +207,17 @@ final class CommandsBenchmark extends Benchmark {
         report.atMost("p50Ms", 60, tailrace.get(Figure.P50));
         ratios.forEach(
                 (peer, ratio) -> report.atLeast("perSecond.of." + peer, 1, ratio.get(Figure.COMMANDS_PER_SECOND)));
+        WITH_LIMIT.forEach(variant -> putCostOfLimit(report, variant));
         report.putGoalsAndRuns(results);
+    }
+
+    private void putCostOfLimit(BenchmarkReport report, Contender variant) {
+        Double without = results.medians(TAILRACE.text()).get(Figure.COMMANDS_PER_SECOND);
+        Double with = results.medians(variant.text()).get(Figure.COMMANDS_PER_SECOND);
+        if (without != null && with != null) {
+            double goal = variant == Contender.TAILRACE_COMMANDS_LIMITED ? 5 : 0;
+            report.atMost("percentSlower." + variant.text(), goal, Figure.rounded(100 * (1 - with / without), 1));
+        }
     }
 
     /** Tailrace's rates divided by each peer's. */

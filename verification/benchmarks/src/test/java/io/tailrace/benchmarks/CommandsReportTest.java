@@ -68,6 +68,21 @@ class CommandsReportTest {
     }
 
     @Test
+    void comparesLimitsWithUnlimitedDrain() {
+        List<Consumer<CommandsBenchmark>> trials = List.of(
+                trial(TAILRACE, Trial.DRAIN, 1, 2000, null),
+                trial(Contender.TAILRACE_COMMANDS_LIMITED, Trial.DRAIN, 1, 1900, null),
+                trial(Contender.TAILRACE_OTHER_LIMITED, Trial.DRAIN, 1, 1980, null));
+        String contenders = "--contenders=tailrace-commands,tailrace-commands-limited,tailrace-other-limited";
+
+        BenchmarkReport report = ReportFixtures.of(new CommandsBenchmark(), trials, contenders);
+
+        assertThat(report.text())
+                .contains("met    percentSlower.tailrace-commands-limited: at most 5, measured 5.0")
+                .contains("missed percentSlower.tailrace-other-limited: at most 0, measured 1.0");
+    }
+
+    @Test
     void blockedKeyTrialAppliesOnlyToTailrace() {
         assertThat(Trial.BEHIND.appliesTo(PEER)).isFalse();
         assertThat(Trial.BEHIND.appliesTo(TAILRACE)).isTrue();

@@ -33,7 +33,11 @@ public enum Contender {
     /** Engine, router and executor in one JVM, from the inserted command to its handler's effect. */
     TAILRACE_COMMANDS("tailrace-commands", OutboxKind.COMMANDS),
     /** The same with a handler that shares transactions. */
-    TAILRACE_COMMANDS_SHARED("tailrace-commands-shared", OutboxKind.COMMANDS);
+    TAILRACE_COMMANDS_SHARED("tailrace-commands-shared", OutboxKind.COMMANDS),
+    /** {@link #TAILRACE_COMMANDS} under a limit that is too high to bind. */
+    TAILRACE_COMMANDS_LIMITED("tailrace-commands-limited", OutboxKind.COMMANDS),
+    /** {@link #TAILRACE_COMMANDS} with that limit on another name. */
+    TAILRACE_OTHER_LIMITED("tailrace-other-limited", OutboxKind.COMMANDS);
 
     public static final List<Contender> CAPTURE =
             List.of(LIMIT_READ, LIMIT_READ_PRODUCE, PEER_EVENTROUTER, TAILRACE_TABLE, TAILRACE_MESSAGE);
@@ -78,8 +82,13 @@ public enum Contender {
     /** The output topic; empty if the contender only reads, or runs commands. */
     public Optional<String> topic(BenchmarkDatabase database) {
         return switch (this) {
-            case LIMIT_READ, PEER_DB_SCHEDULER, PEER_SKIP_LOCKED, TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED ->
-                Optional.empty();
+            case LIMIT_READ,
+                    PEER_DB_SCHEDULER,
+                    PEER_SKIP_LOCKED,
+                    TAILRACE_COMMANDS,
+                    TAILRACE_COMMANDS_SHARED,
+                    TAILRACE_COMMANDS_LIMITED,
+                    TAILRACE_OTHER_LIMITED -> Optional.empty();
             case LIMIT_READ_PRODUCE, LIMIT_COPY, LIMIT_TWO_HOPS -> Optional.of(database.limitTopic());
             case PEER_EVENTROUTER -> Optional.of(database.peerTopic());
             case TAILRACE_TABLE, TAILRACE_MESSAGE -> Optional.of(database.rawTopic());
@@ -122,7 +131,9 @@ public enum Contender {
                     TAILRACE_ROUTER_UNAUDITED,
                     TAILRACE_WHOLE,
                     TAILRACE_COMMANDS,
-                    TAILRACE_COMMANDS_SHARED -> true;
+                    TAILRACE_COMMANDS_SHARED,
+                    TAILRACE_COMMANDS_LIMITED,
+                    TAILRACE_OTHER_LIMITED -> true;
         };
     }
 

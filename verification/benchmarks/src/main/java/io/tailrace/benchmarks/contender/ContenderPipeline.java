@@ -58,6 +58,18 @@ interface ContenderPipeline extends AutoCloseable {
             case TAILRACE_COMMANDS -> tailrace.get().withEngine().withRouter().withExecutor(false, noise);
             case TAILRACE_COMMANDS_SHARED ->
                 tailrace.get().withEngine().withRouter().withExecutor(true);
+            case TAILRACE_COMMANDS_LIMITED ->
+                tailrace.get()
+                        .withLimitOn(CommandWork.NAME)
+                        .withEngine()
+                        .withRouter()
+                        .withExecutor(false);
+            case TAILRACE_OTHER_LIMITED ->
+                tailrace.get()
+                        .withLimitOn("call-partner")
+                        .withEngine()
+                        .withRouter()
+                        .withExecutor(false);
         };
     }
 

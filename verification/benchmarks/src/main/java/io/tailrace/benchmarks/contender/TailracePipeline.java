@@ -55,6 +55,14 @@ public final class TailracePipeline implements ContenderPipeline {
         return this;
     }
 
+    /** Adds a limit with both kinds of bound, each far above what the executor can reach. */
+    TailracePipeline withLimitOn(String name) {
+        file.set("limits.generous.commands", List.of(name));
+        file.set("limits.generous.max-running", 10_000);
+        file.set("limits.generous.rate", "1000000/s");
+        return this;
+    }
+
     /** The engine counts a row when its batch is committed. */
     public TailracePipeline withEngine() {
         SimpleMeterRegistry registry = newRegistry();

@@ -107,7 +107,7 @@ final class CommandSql {
             case PEER_SKIP_LOCKED ->
                 "INSERT INTO job (key, payload, run_at) SELECT %s, (%s)::json, clock_timestamp() FROM %s"
                         .formatted(key, payload, numbers);
-            case TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED ->
+            case TAILRACE_COMMANDS, TAILRACE_COMMANDS_SHARED, TAILRACE_COMMANDS_LIMITED, TAILRACE_OTHER_LIMITED ->
                 "INSERT INTO %s (command_name, tenant_id, ordering_key, payload) SELECT %s, %s, %s, (%s)::json FROM %s"
                         .formatted(COMMANDS, mix.name(), mix.tenant(), key, payload, numbers);
             default ->
