@@ -123,6 +123,10 @@ final class Demo {
         String servers = stack.config().kafka().bootstrapServers();
         try (DemoTopicObserver observer = new DemoTopicObserver(servers, destinationFilter(stack))) {
             reportProgress("the shop opens: %d orders of %d customers", DemoScenario.ORDERS, DemoScenario.CUSTOMERS);
+            DemoLimit.insertCommands(database);
+            reportProgress(
+                    "%d newsletters are due at once; the limit %s allows %d a second",
+                    DemoScenario.CUSTOMERS, DemoLimit.NAME, DemoLimit.PER_SECOND);
             DemoShop.TransactionCounts transactions = new DemoShop(database).writeOrders();
             reportProgress("%d orders committed, %d rolled back", transactions.committed(), transactions.rolledBack());
             awaitReports(stack, database);
@@ -226,6 +230,7 @@ final class Demo {
                                 .map(effect -> effect.commandId().toString())
                                 .toList()),
                 DemoSchedule.count(effects),
+                DemoLimit.mostStartsInASecond(database),
                 outOfOrder,
                 countDistinctIds(retriesAndDeadLetters, Demo::isRetry),
                 countDistinctIds(

@@ -60,7 +60,7 @@ record DemoStack(Path directory, EmbeddedStack servers, TailraceConfig config, R
                     servers.postgres().port(),
                     servers.broker().bootstrapServers(),
                     DevConfig.stateDirectory(directory));
-            TailraceConfig config = ConfigFile.read("demo", text + DemoSchedule.CONFIG);
+            TailraceConfig config = ConfigFile.read("demo", text + DemoSchedule.CONFIG + DemoLimit.CONFIG);
             DevConfig.prepareDatabase(servers, config);
             MeterRegistry metrics = new SimpleMeterRegistry();
             List<Part> parts = List.of(

@@ -48,6 +48,7 @@ record DemoSummary(Map<String, Number> counts, List<String> violations) {
         counts.put("occurrences", results.occurrences().total());
         counts.put("occurrencesMissing", results.occurrences().missing());
         counts.put("occurrencesDuplicated", results.occurrences().duplicated());
+        counts.put("mostNewslettersInASecond", results.mostNewsletters());
         counts.put("retried", results.retried());
         counts.put("deadLettered", results.deadLettered());
         counts.put("replayed", replayed);
@@ -72,6 +73,7 @@ record DemoSummary(Map<String, Number> counts, List<String> violations) {
             DeliveryComparison events,
             DeliveryComparison commands,
             DemoSchedule.Runs occurrences,
+            long mostNewsletters,
             List<String> outOfOrder,
             long retried,
             long deadLettered,
@@ -94,6 +96,10 @@ record DemoSummary(Map<String, Number> counts, List<String> violations) {
             expectCount(violations, "rows dead-lettered", POISON_ROWS, deadLettered);
             expectCount(violations, "rows replayed", POISON_ROWS, replayed);
             expectCount(violations, "rows still dead", 0, stillDead);
+            if (mostNewsletters > DemoLimit.PER_SECOND) {
+                violations.add("newsletters in one second: at most %d allowed, %d seen"
+                        .formatted(DemoLimit.PER_SECOND, mostNewsletters));
+            }
             long failing = (long) DemoScenario.ORDERS / DemoScenario.FAILING_ONE_IN;
             if (retried < failing) {
                 violations.add("rows retried: at least %d expected, %d seen".formatted(failing, retried));

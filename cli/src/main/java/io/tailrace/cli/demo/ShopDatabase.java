@@ -17,7 +17,8 @@ record ShopDatabase(SqlRunner runner) {
             CREATE TABLE shop.orders (id text PRIMARY KEY, customer text NOT NULL);
             -- What handlers did, in the order in which they did it. Nothing is unique but that order: a command that ran twice shows.
             CREATE TABLE shop.effects (done bigserial PRIMARY KEY, command_id uuid NOT NULL, name text NOT NULL,
-                customer text NOT NULL, n integer NOT NULL);
+                customer text NOT NULL, n integer NOT NULL,
+                claimed_at timestamptz NOT NULL DEFAULT now(), written_at timestamptz NOT NULL DEFAULT clock_timestamp());
             CREATE TABLE shop.switches (name text PRIMARY KEY, is_on boolean NOT NULL);
             INSERT INTO shop.switches VALUES ('carrier', false);
             """;

@@ -23,7 +23,8 @@ final class ShopHandlers {
     record OrderPayload(int n, int failures) {}
 
     static Handlers all() {
-        return Handlers.of(new ChargeCard(), new SendReminder(), new BookCarrier(), new DemoSchedule());
+        return Handlers.of(
+                new ChargeCard(), new SendReminder(), new BookCarrier(), new DemoSchedule(), new DemoLimit());
     }
 
     static void insertEffect(CommandContext command, OrderPayload order) throws SQLException {
