@@ -184,6 +184,7 @@ public final class ProveVerbs extends Verb.Group {
                         + "at random moments. One executor is also suspended beyond its lease, and the server terminates all "
                         + "executor sessions. The first kill hits a shared transaction.",
                 "Twenty schedules run throughout. Each of their occurrences must take effect once.",
+                "Other commands run under limits, and must never exceed them.",
                 "killsByPoint counts the kills at each step, and early the effects before run_at. Lateness is only reported.",
                 "Exits with 0 only if every command either took effect once, in key order and not early, or is dead with "
                         + "one dead letter. Only handler failures may use attempts, and every kill point must have been hit. Use at"

@@ -11,6 +11,7 @@ import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.embedded.harness.BrokerJvm;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.embedded.harness.Wait;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Verifier;
 import io.tailrace.operations.verify.VerifyReport;
@@ -138,6 +139,19 @@ public final class Testbed implements AutoCloseable {
     /** Counts the pending commands, except those scheduled far ahead and those of schedules. */
     public long pendingCommands() throws SQLException {
         return sql.number("SELECT count(*) FROM " + RowInserter.PENDING_COMMANDS);
+    }
+
+    /** Waits for as long as the query's number shrinks. What is left after a timeout is later counted as missing. */
+    public void awaitZero(String query, Runnable supervise) throws SQLException {
+        boolean done;
+        long before;
+        do {
+            before = sql.number(query);
+            done = Wait.until(timeout, 100, () -> {
+                supervise.run();
+                return sql.number(query) == 0;
+            });
+        } while (!done && sql.number(query) < before);
     }
 
     /** Runs the check of {@code tailrace verify} over all rows of the proof. */

@@ -36,7 +36,11 @@ public record ExecutorChildSettings(ChildSettings common, String name, boolean s
                         ChildSettings.shortSession("interceptor.classes", KillPointInterceptor.class.getName()))
                 .set("executor.workers", WORKERS)
                 .set("executor.handler-timeout", HANDLER_TIMEOUT.toMillis() + "ms")
-                .set("executor.retry", RETRY));
+                .set("executor.external-lease", LEASE.toMillis() + "ms")
+                .set("executor.retry", RETRY)
+                // Each kill costs a running external handler an attempt, and must not make a dead letter.
+                .set("executor.retry-by-name", Map.of(LimitedHandlers.PREFIX + "*", Map.of("max-attempts", 1_000)))
+                .set("limits", LimitedHandlers.LIMITS));
     }
 
     public static TailraceConfig routerConfig(ChildSettings common, Path stateDirectory) {

@@ -19,12 +19,17 @@ public final class ExecutorMain {
         ParentChannel parent = ParentChannel.open();
         KillPointInterceptor.setParent(parent);
         Clock clock = Clock.systemUTC();
+        LimitedHandlers limited = new LimitedHandlers(clock);
         CommandExecutor executor = new CommandExecutor(
                 settings.config(),
                 Handlers.of(
                         new ScriptedHandler(settings, parent, clock, false),
                         new ScriptedHandler(settings, parent, clock, true),
-                        new OccurrenceHandler(clock)),
+                        new OccurrenceHandler(clock),
+                        limited.transactional(LimitedHandlers.SLOW),
+                        limited.external(LimitedHandlers.SLOW),
+                        limited.transactional(LimitedHandlers.QUICK),
+                        limited.external(LimitedHandlers.QUICK)),
                 new SimpleMeterRegistry(),
                 clock);
         executor.start();

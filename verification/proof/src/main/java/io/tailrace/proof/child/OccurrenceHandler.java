@@ -17,9 +17,6 @@ public final class OccurrenceHandler implements CommandHandler {
 
     public static final String COMMAND = "prove-occurrence";
 
-    /** The SQL condition for all other commands, which are counted and checked separately. */
-    public static final String OTHER_COMMANDS = "command_name <> '" + COMMAND + "'";
-
     /** No constraint keeps a repeated effect out. */
     public static final String CREATE_TABLE = """
             CREATE TABLE proof_occurrence (

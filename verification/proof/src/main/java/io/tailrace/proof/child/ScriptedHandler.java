@@ -28,6 +28,10 @@ public final class ScriptedHandler implements CommandHandler {
     /** The name of the commands that may share a transaction. */
     public static final String SHARING_COMMAND = "prove-sharing";
 
+    /** The SQL condition that leaves out the commands of schedules and limits, which are checked separately. */
+    public static final String IS_SCRIPTED = "command_name <> '" + OccurrenceHandler.COMMAND
+            + "' AND NOT starts_with(command_name, '" + LimitedHandlers.PREFIX + "')";
+
     /** Creates the tables for effects, for notes on runs that use no attempt, and for {@link #REPAIR_SQL}. */
     public static final String CREATE_TABLES = """
             CREATE TABLE proof_effect (

@@ -2,7 +2,7 @@ package io.tailrace.proof.commands;
 
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.proof.child.HandlerScript;
-import io.tailrace.proof.child.OccurrenceHandler;
+import io.tailrace.proof.child.ScriptedHandler;
 import io.tailrace.proof.load.RowId;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -64,7 +64,7 @@ record CommandTablesSnapshot(List<Command> commands, List<Effect> effects, Map<D
                 SELECT id, ordering_key, status, trunc(extract(epoch FROM run_at) * 1000000)::bigint,
                        run_at > now() + interval '1 hour', attempts,
                        (payload->>'snooze')::int, (payload->>'unavailable')::int, (payload->>'fail')::int, payload->>'end'
-                FROM tailrace.internal_command WHERE %s""".formatted(OccurrenceHandler.OTHER_COMMANDS), CommandTablesSnapshot::readCommand);
+                FROM tailrace.internal_command WHERE %s""".formatted(ScriptedHandler.IS_SCRIPTED), CommandTablesSnapshot::readCommand);
         List<Effect> effects = sql.list(
                 "SELECT command_id, trunc(extract(epoch FROM at) * 1000000)::bigint FROM proof_effect ORDER BY n",
                 row -> new Effect(row.getString(1), row.getLong(2)));

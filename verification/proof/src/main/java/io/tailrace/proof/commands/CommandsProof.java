@@ -98,6 +98,7 @@ public final class CommandsProof {
             faults.requireAlive();
             requireNoFailure();
         });
+        LimitsWorkload limits = LimitsWorkload.start(testbed, writers);
         AtomicLong rolledBack = CommandsWorkload.start(writers);
         SchedulesWorkload schedules = SchedulesWorkload.start(testbed);
         for (int i = 1; i <= settings.kills(); i++) {
@@ -122,6 +123,7 @@ public final class CommandsProof {
         writers.finish();
         testbed.log("Kills finished; waiting for pending commands");
         schedules.finish(this::supervise);
+        limits.finish(this::supervise);
         awaitDone();
         awaitDeadLetters();
         testbed.sql.execute(ScriptedHandler.REPAIR_SQL);
@@ -145,6 +147,7 @@ public final class CommandsProof {
                         rolledBack.get(), waitedForBroker, waitedForDatabase, splits, replays.unfinished()));
         addSharedCoverage(verdict, faults);
         schedules.addChecks(verdict);
+        limits.addChecks(verdict, faults);
         verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());
         if (!longOutage.isZero()) {
             outage.addCoverage(verdict);

@@ -9,6 +9,7 @@ import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.ExecutorChildSettings;
 import io.tailrace.proof.child.ExecutorMain;
 import io.tailrace.proof.child.KillPointInterceptor;
+import io.tailrace.proof.child.LimitedHandlers;
 import io.tailrace.proof.child.ParentChannel;
 import io.tailrace.proof.child.ScriptedHandler;
 import io.tailrace.proof.load.RowInserter;
@@ -74,6 +75,9 @@ final class ExecutorFaults {
     /** Command ids, once for each run that may have exceeded the handler timeout. */
     private final List<String> timedOut = new ArrayList<>();
 
+    private final List<String> limitedRunsOfKilled = new ArrayList<>();
+    private final List<LimitsChecker.Cut> cuts = new ArrayList<>();
+
     private int faultsInSharedTransactions;
 
     /** Starts both executors and waits until they run. */
@@ -126,6 +130,17 @@ final class ExecutorFaults {
         return ids.stream().collect(Collectors.toMap(id -> id, id -> 1, Integer::sum));
     }
 
+    /** Each {@link LimitedHandlers#REPORT} so far. A killed executor's last ones may be missing. */
+    List<String> limitedRuns() {
+        List<String> all = new ArrayList<>(limitedRunsOfKilled);
+        executors.forEach(executor -> all.addAll(executor.reports(LimitedHandlers.REPORT)));
+        return all;
+    }
+
+    List<LimitsChecker.Cut> cuts() {
+        return List.copyOf(cuts);
+    }
+
     int faultsInSharedTransactions() {
         return faultsInSharedTransactions;
     }
@@ -170,8 +185,11 @@ final class ExecutorFaults {
 
     private void endSessions(ProofProcess victim) throws SQLException {
         block(victim, KillPointInterceptor.ExecutorStep.IN_HANDLER);
-        testbed.sql.execute(
-                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'tailrace-executor'");
+        String now = "SELECT (extract(epoch FROM now()) * 1000000)::bigint";
+        long from = testbed.sql.number(now);
+        testbed.sql.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+                + " WHERE application_name IN ('tailrace-executor', 'tailrace limits')");
+        cuts.add(new LimitsChecker.Cut(from, testbed.sql.number(now)));
         victim.send(ParentChannel.GO);
     }
 
@@ -189,6 +207,7 @@ final class ExecutorFaults {
     private void restart(int victim) {
         executors.get(victim).kill();
         timedOut.addAll(executors.get(victim).reports(ScriptedHandler.SLOW_RUN));
+        limitedRunsOfKilled.addAll(executors.get(victim).reports(LimitedHandlers.REPORT));
         executors.set(victim, start(NAMES.get(victim)));
     }
 

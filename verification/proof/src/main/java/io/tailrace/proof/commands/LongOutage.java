@@ -5,7 +5,7 @@ import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.ExecutorChildSettings;
 import io.tailrace.proof.child.HandlerScript;
-import io.tailrace.proof.child.OccurrenceHandler;
+import io.tailrace.proof.child.ScriptedHandler;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
 import java.io.IOException;
@@ -107,7 +107,7 @@ final class LongOutage {
 
     private long count(String condition) throws SQLException {
         return testbed.sql.number("SELECT count(*) FROM tailrace.internal_command WHERE " + condition + " AND "
-                + OccurrenceHandler.OTHER_COMMANDS);
+                + ScriptedHandler.IS_SCRIPTED);
     }
 
     void addCoverage(ProofResult verdict) {

@@ -1,6 +1,5 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.OccurrenceHandler;
@@ -40,12 +39,12 @@ final class SchedulesWorkload {
     /** Lets the schedules catch up with the present, pauses them, and waits for their commands. */
     void finish(Runnable supervise) throws SQLException {
         testbed.sql.execute("UPDATE proof_schedule SET owed_until = now()");
-        awaitZero("""
+        testbed.awaitZero("""
                 SELECT coalesce(sum(1 + extract(epoch FROM owed_until - coalesce(next_at, p.counted_from))), 0)::bigint
                 FROM tailrace.recurring_command JOIN proof_schedule p USING (name)
                 WHERE next_at IS NULL OR next_at <= owed_until""", supervise);
         testbed.sql.execute("SELECT tailrace.pause_schedule(name, 'proof', 'counting') FROM proof_schedule");
-        awaitZero(
+        testbed.awaitZero(
                 "SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING' AND command_name = '%s'"
                         .formatted(OccurrenceHandler.COMMAND),
                 supervise);
@@ -64,19 +63,6 @@ final class SchedulesWorkload {
                 SELECT o.schedule, o.due_at, c.created_at, o.at
                 FROM proof_occurrence o JOIN tailrace.internal_command c ON c.id = o.command_id""", row -> new SchedulesChecker.Run(row.getString(1), time(row, 2), time(row, 3), time(row, 4)));
         new SchedulesChecker(schedules, runs).addChecks(verdict);
-    }
-
-    /** Waits for as long as the number shrinks. What is left after a timeout is later counted as missing. */
-    private void awaitZero(String query, Runnable supervise) throws SQLException {
-        boolean done;
-        long before;
-        do {
-            before = testbed.sql.number(query);
-            done = Wait.until(testbed.timeout, 100, () -> {
-                supervise.run();
-                return testbed.sql.number(query) == 0;
-            });
-        } while (!done && testbed.sql.number(query) < before);
     }
 
     private static Instant time(ResultSet row, int column) throws SQLException {

@@ -2,7 +2,6 @@ package io.tailrace.proof.load;
 
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.proof.child.HandlerScript;
-import io.tailrace.proof.child.OccurrenceHandler;
 import io.tailrace.proof.child.ScriptedHandler;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -22,7 +21,7 @@ public final class RowInserter {
     /** The FROM clause of all other commands that are still pending, except those of schedules. */
     public static final String PENDING_COMMANDS =
             "tailrace.internal_command WHERE status = 'PENDING' AND run_at < now() + interval '1 hour' AND "
-                    + OccurrenceHandler.OTHER_COMMANDS;
+                    + ScriptedHandler.IS_SCRIPTED;
 
     private static final String LARGE_PADDING = "x".repeat(3_000);
 
