@@ -5,6 +5,7 @@ import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.output.VerbFailedException;
+import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.command.CommandAdmin;
@@ -12,6 +13,7 @@ import io.tailrace.operations.command.CommandAdmin.ActionResult;
 import io.tailrace.operations.command.CommandAdmin.Filter;
 import io.tailrace.operations.command.CommandCounts;
 import io.tailrace.operations.command.CommandInfo.Status;
+import io.tailrace.operations.command.LimitedCommands;
 import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.upkeep.CommandPurge;
 import java.time.Duration;
@@ -53,7 +55,7 @@ public final class CommandsVerbs extends Verb.Group {
             description = {
                 "Count commands by state.",
                 "pending is the sum of due, scheduled and blocked. A blocked command waits behind an earlier command of its key,",
-                "or its name is paused."
+                "has a paused name, or is parked by a limit. Each limit for which commands wait gets a further line."
             },
             footer = {"  tailrace commands count --name 'billing.*'"})
     static final class CountVerb extends Verb.OnOneSource {
@@ -63,16 +65,37 @@ public final class CommandsVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            CommandCounts counts = new CommandAdmin(source()).countDetailed(Optional.ofNullable(name));
-            output.printRow(new OutputRow()
+            SourceConfig source = source();
+            CommandCounts counts = new CommandAdmin(source).countDetailed(Optional.ofNullable(name));
+            List<LimitedCommands.Count> limited = new LimitedCommands(source).count(Optional.ofNullable(name));
+            OutputRow row = new OutputRow()
                     .with("pending", counts.pending())
                     .with("due", counts.due())
                     .with("scheduled", counts.scheduled())
                     .with("blocked", counts.blocked())
                     .with("completed", counts.completed())
                     .with("dead", counts.dead())
-                    .with("cancelled", counts.cancelled()));
+                    .with("cancelled", counts.cancelled());
+            if (output.isJson()) {
+                output.printRow(row.with(
+                        "limited", limited.stream().map(CountVerb::json).toList()));
+            } else {
+                output.printRow(row);
+                limited.forEach(count -> out().println(SafeText.singleLine(line(count))));
+            }
             return ExitCodes.OK;
+        }
+
+        private static OutputRow json(LimitedCommands.Count count) {
+            return new OutputRow()
+                    .with("limit", count.limit().name())
+                    .with("description", count.limit().description())
+                    .with("count", count.commands());
+        }
+
+        private static String line(LimitedCommands.Count count) {
+            return "limited by %s (%s): %s"
+                    .formatted(count.limit().name(), count.limit().description(), count.commands());
         }
     }
 

@@ -51,7 +51,7 @@ public record CommandInfo(
      * @param revision the row's fencing counter
      * @param place {@code <epoch>:<offset>} of a waiting or dead row
      * @param reason why the command is dead
-     * @param pausedName the paused name that the command waits for
+     * @param pausedName the paused name that the command waits for, or the hold of the limit that has parked it
      */
     public record Delivery(
             int attempts, int revision, Optional<String> place, Optional<String> reason, Optional<String> pausedName) {}

@@ -1,5 +1,6 @@
 package io.tailrace.operations.command;
 
+import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
@@ -21,7 +22,8 @@ public final class PauseAdmin {
 
     /** The pause {@code *} counts all paused rows of the subscription, regardless of their name. */
     private static final String PAUSED_EVENTS =
-            "SELECT FROM %s d WHERE d.subscription = p.subscription AND d.hold IS NOT NULL AND p.name IN (d.hold, '*')";
+            "SELECT FROM %s d WHERE d.subscription = p.subscription AND d.hold IS NOT NULL AND p.name IN (d.hold, '*')"
+                    + " AND NOT starts_with(d.hold, '" + LimitConfig.HOLD_PREFIX + "')";
 
     private static final String LIST = """
             SELECT p.name, p.kind, p."by", p.note,

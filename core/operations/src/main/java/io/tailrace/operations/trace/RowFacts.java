@@ -52,8 +52,9 @@ final class RowFacts {
 
         void waitsIn(WaitingKey key, String id) {
             queue = Optional.of(key);
-            if (progress.state() == State.DUE && !key.head().id().equals(id)) {
-                progress = progress.with(State.BLOCKED);
+            boolean isDue = progress.state() == State.DUE || progress.state() == State.LIMITED;
+            if (isDue && !key.head().id().equals(id)) {
+                progress = progress.with(State.BLOCKED, "");
             }
         }
     }

@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * How far one event or command has got in one channel, such as waiting, done or dead, with its attempts and last error.
  *
- * @param detail the reason of a dead row or the kind of a pause; otherwise empty
+ * @param detail the reason of a dead row, the kind of a pause, or the limits; otherwise empty
  * @param until when the wait ends; empty if no time is set
  * @param error the last error, without secrets; empty if there is none
  */
@@ -26,6 +26,7 @@ public record RowProgress(State state, String detail, Optional<Instant> until, i
         RETRYING("Waits for a retry"),
         UNDELIVERABLE("Waits for its destination topic"),
         PAUSED("Its name is paused"),
+        LIMITED("Waits for a limit"),
         RUNNING("Leased to an external handler"),
         BLOCKED("Waits behind an earlier row"),
         STOPPED("Dead letter that stops its key"),
@@ -40,7 +41,7 @@ public record RowProgress(State state, String detail, Optional<Instant> until, i
         }
 
         public boolean isPending() {
-            return EnumSet.of(DUE, SCHEDULED, RETRYING, UNDELIVERABLE, PAUSED, RUNNING, BLOCKED)
+            return EnumSet.of(DUE, SCHEDULED, RETRYING, UNDELIVERABLE, PAUSED, LIMITED, RUNNING, BLOCKED)
                     .contains(this);
         }
 
@@ -59,6 +60,10 @@ public record RowProgress(State state, String detail, Optional<Instant> until, i
 
     RowProgress with(State other) {
         return new RowProgress(other, detail, until, attempts, error);
+    }
+
+    RowProgress with(State other, String otherDetail) {
+        return new RowProgress(other, otherDetail, until, attempts, error);
     }
 
     RowProgress withError(String other) {

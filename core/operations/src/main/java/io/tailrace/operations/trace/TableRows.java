@@ -1,5 +1,6 @@
 package io.tailrace.operations.trace;
 
+import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -9,6 +10,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.command.LimitView;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.trace.RowProgress.State;
 import io.tailrace.postgres.Sql;
@@ -24,11 +26,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Queries one source's tables for the event or command being traced, and for ordering keys with waiting rows. Every
- * statement follows an index. Thread-safe.
+ * search for rows follows an index. Thread-safe.
  */
 final class TableRows {
 
@@ -55,17 +58,19 @@ final class TableRows {
             "r AS NOT MATERIALIZED (SELECT *, command_name AS name, ?::text AS subscription, ?::text IS NOT NULL AS is_own FROM %s)";
 
     private static final String INBOX = """
-            r AS NOT MATERIALIZED (SELECT d.*, event_id AS id, event_name AS name, created_at AS run_at, source = own AS is_own
+            r AS NOT MATERIALIZED (SELECT d.*, event_id AS id, event_name AS name, created_at AS run_at, source = own AS is_own,
+                                          NULL::text AS tenant_id
                                    FROM (SELECT ?::text AS channel, ?::text AS own) given JOIN %s d ON subscription = channel)""";
 
     private static final String STATE = """
             id, name AS ce_type, ordering_key AS ce_partitionkey, attempts, reason, created_at, first_failed_at, failed_at,
             completed_at, left(last_error, 8192) AS error, greatest(run_at, not_before, claimed_until) AS until, pause,
-            coalesce(first_failed_at, greatest(created_at, run_at)) AS since,
+            coalesce(first_failed_at, greatest(created_at, run_at)) AS since, hold, tenant_id,
             CASE WHEN status = 'DEAD' AND halts THEN 'STOPPED'
                  WHEN status <> 'PENDING' THEN status
                  WHEN claimed_until > now() THEN 'RUNNING'
                  WHEN hold IS NULL AND run_at > now() THEN 'SCHEDULED'
+                 WHEN starts_with(hold, 'limit ') AND pause IS NULL THEN 'LIMITED'
                  WHEN hold IS NOT NULL OR pause IS NOT NULL THEN 'PAUSED'
                  WHEN not_before > now() THEN 'RETRYING'
                  ELSE 'DUE' END AS state
@@ -101,6 +106,7 @@ final class TableRows {
         return read("reading a row", connection -> {
             RowFacts event = new RowFacts(config.ceSource(), Topics.EVENTS);
             RowFacts command = new RowFacts(config.ceSource(), Topics.COMMANDS);
+            LimitView limits = LimitView.read(connection, tables);
             readContent(connection, event, id);
             readContent(connection, command, id);
             if (event.copies.size() > 1) {
@@ -114,7 +120,7 @@ final class TableRows {
                         channel,
                         "found AS (SELECT * FROM r WHERE id = ?) SELECT",
                         id,
-                        found -> readState(connection, found, row, channel));
+                        found -> readState(connection, found, row, channel, limits));
             }
             return Stream.of(event, command)
                     .filter(row -> !row.copies.isEmpty())
@@ -126,8 +132,9 @@ final class TableRows {
     List<WaitingKey> keys(Optional<String> key, List<String> gaps) {
         return read("listing waiting keys", connection -> {
             List<WaitingKey> all = new ArrayList<>();
+            LimitView limits = LimitView.read(connection, tables);
             for (String channel : KafkaProgress.executorChannels(config)) {
-                List<WaitingKey> keys = heads(connection, channel, key);
+                List<WaitingKey> keys = heads(connection, channel, key, limits);
                 if (keys.size() == MAX_KEYS) {
                     gaps.add("Only the alphabetically first %s keys of %s in %s were read. Give a key to look it up."
                             .formatted(MAX_KEYS, channel, config.ceSource()));
@@ -180,10 +187,10 @@ final class TableRows {
         row.copies.addAll(Sql.list(connection, sql, content, id));
     }
 
-    private RowFacts readState(Connection connection, ResultSet found, RowFacts row, String channel)
+    private RowFacts readState(Connection connection, ResultSet found, RowFacts row, String channel, LimitView limits)
             throws SQLException {
         RowFacts.Channel facts = row.channel(channel);
-        facts.progress = progress(found);
+        facts.progress = progress(found, channel, limits);
         State state = facts.progress.state();
         if (row.copies.isEmpty()) {
             row.copies.add(new StoredEvent(headerColumns(found).build(), null));
@@ -196,14 +203,15 @@ final class TableRows {
         String key = found.getString("ce_partitionkey");
         // A scheduled command joins its key's queue only when it is due.
         if (key != null && (state == State.STOPPED || (state.isPending() && state != State.SCHEDULED))) {
-            for (WaitingKey queue : heads(connection, channel, Optional.of(key))) {
+            for (WaitingKey queue : heads(connection, channel, Optional.of(key), limits)) {
                 facts.waitsIn(queue, found.getString("id"));
             }
         }
         return row;
     }
 
-    private List<WaitingKey> heads(Connection connection, String channel, Optional<String> key) throws SQLException {
+    private List<WaitingKey> heads(Connection connection, String channel, Optional<String> key, LimitView limits)
+            throws SQLException {
         String sql = key.isPresent() ? HEADS.formatted(QUEUED, "=", 1) : HEADS.formatted(QUEUED, ">=", MAX_KEYS);
         return query(connection, channel, sql, key.orElse(""), row -> {
             Instant since = time(row, "since").orElse(Instant.EPOCH);
@@ -211,14 +219,37 @@ final class TableRows {
                     row.getString("id"),
                     text(row, "ce_type"),
                     since,
-                    progress(row).withShortError());
+                    progress(row, channel, limits).withShortError());
             long behind = row.getLong("behind");
             Optional<String> found = Optional.of(text(row, "ce_partitionkey"));
             return new WaitingKey(channel, config.ceSource(), found, head, behind, behind == row.getLong("cap"));
         });
     }
 
-    private static RowProgress progress(ResultSet row) throws SQLException {
+    /** A wait in an executor leaves no mark on the row. It is inferred, but only for commands: the inbox has no tenant. */
+    private static RowProgress progress(ResultSet row, String channel, LimitView limits) throws SQLException {
+        RowProgress stored = storedProgress(row);
+        if (stored.state() == State.LIMITED) {
+            String name = LimitConfig.limitOfHold(text(row, "hold")).orElseThrow();
+            return stored.with(State.LIMITED, describe(limits, channel, List.of(name)));
+        }
+        List<String> names = stored.state() == State.DUE && channel.equals(Topics.COMMANDS)
+                ? limits.delaying(text(row, "ce_type"), text(row, "tenant_id"))
+                : List.of();
+        return names.isEmpty()
+                ? stored
+                : stored.with(State.LIMITED, describe(limits, channel, names) + "; it may already be running");
+    }
+
+    private static String describe(LimitView limits, String channel, List<String> names) {
+        return names.stream()
+                .map(name -> limits.find(channel, name)
+                        .map(limit -> name + ": " + limit.description())
+                        .orElse(name))
+                .collect(Collectors.joining("; "));
+    }
+
+    private static RowProgress storedProgress(ResultSet row) throws SQLException {
         State state = State.valueOf(row.getString("state"));
         String pause = state == State.PAUSED ? PAUSE_CAUSES.getOrDefault(text(row, "pause"), "") : "";
         boolean isTimed = state == State.RUNNING || state == State.SCHEDULED || state == State.RETRYING;

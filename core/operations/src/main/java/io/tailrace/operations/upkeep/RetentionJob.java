@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.CheckpointWriter;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.StopSignal;

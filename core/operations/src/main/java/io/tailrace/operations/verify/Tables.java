@@ -74,6 +74,7 @@ final class Tables {
             WITH paused AS MATERIALIZED (SELECT name, kind FROM %5$s)
             SELECT r.%1$s, r.status, r.xmin::text::bigint, r.place IS NOT NULL, r.announced_at IS NOT NULL,
                    CASE WHEN r.status <> 'PENDING' THEN ''
+                        WHEN starts_with(r.hold, 'limit ') THEN 'for the limit ' || split_part(r.hold, ' ', 2)
                         WHEN r.hold IS NOT NULL THEN
                              CASE (SELECT p.kind FROM paused p WHERE p.name = r.hold)
                                   WHEN '<missing>' THEN 'for a handler to be deployed'

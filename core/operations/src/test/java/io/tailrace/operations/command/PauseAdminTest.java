@@ -62,6 +62,7 @@ class PauseAdminTest {
         assertThat(new PauseAdmin(source).resume("sales.order")).isFalse();
         stack.execute("INSERT INTO tailrace.delivery (subscription, event_id, hold) VALUES"
                 + " ('billing', gen_random_uuid(), 'sales.order'), ('billing', gen_random_uuid(), 'sales.refund'),"
+                + " ('billing', gen_random_uuid(), 'limit bank sales.order'),"
                 + " ('shipping', gen_random_uuid(), 'sales.order')");
 
         assertThat(billing.list())

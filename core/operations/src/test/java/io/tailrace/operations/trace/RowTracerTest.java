@@ -28,6 +28,7 @@ import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.trace.RowProgress.State;
@@ -41,10 +42,13 @@ import io.tailrace.testkit.TcpProxy;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -131,6 +135,45 @@ class RowTracerTest {
                 .containsEntry("large", large)
                 .containsEntry("token", "[redacted]")
                 .containsEntry("ce_type", "sales.paid");
+    }
+
+    @Test
+    void namesTheLimitForWhichARowWaits() throws Exception {
+        for (int n = 1; n <= 4; n++) {
+            tables.insertCommand(n, "PENDING", null, "now()");
+            tables.updateCommand(n, n == 4 ? "tenant_id = 'b'" : "tenant_id = 'a'");
+        }
+        tables.setPlace(1, "k", 1);
+        tables.setPlace(2, "k", 2);
+        tables.updateCommand(1, "hold = 'limit smtp mail a', not_before = 'infinity'");
+        tables.insertInbox("billing", 5, "k", 5, "'infinity'", 0);
+        tables.updateInbox(5, "hold = 'limit bank a.thing'");
+        stack.execute(
+                "SELECT tailrace.confirm_limit('commands', 'smtp', '{mail}', 'rate 5/s per tenant', 1)",
+                "SELECT tailrace.park_flow('commands', 'limit smtp mail a', 'smtp', 'a')");
+        TableRows rows = new TableRows(config, new OperatorDatabase(config.source()));
+        IntFunction<String> summary = n -> rows.find(UUID.fromString(id(n)), new ArrayList<>())
+                .get(0)
+                .channel(Topics.COMMANDS)
+                .progress
+                .summary();
+
+        assertThat(rows.keys(Optional.empty(), new ArrayList<>()))
+                .as("without the right to read limits")
+                .map(key -> key.head().progress().summary())
+                .containsExactlyInAnyOrder("Waits for a limit (smtp)", "Waits for a limit (bank)");
+
+        stack.execute(
+                "GRANT EXECUTE ON FUNCTION tailrace.list_limits(), tailrace.binding_limits() TO " + stack.namespace());
+        assertThat(IntStream.rangeClosed(1, 4).mapToObj(summary))
+                .containsExactly(
+                        "Waits for a limit (smtp: rate 5/s per tenant)",
+                        "Waits behind an earlier row",
+                        "Waits for a limit (smtp: rate 5/s per tenant; it may already be running)",
+                        "Due or running");
+
+        stack.execute("SELECT tailrace.pause_commands('mail', 'ops', '')");
+        assertThat(summary.apply(1)).isEqualTo("Its name is paused (by an operator)");
     }
 
     @Test

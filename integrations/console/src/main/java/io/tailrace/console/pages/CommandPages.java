@@ -98,7 +98,7 @@ public final class CommandPages {
         return Page.live(
                 "Commands",
                 sources.get(0).command("commands", "names"),
-                p("A scheduled command waits for its time or its next attempt, a blocked one for its key or a paused name. Lateness is the wait of the oldest due command.")
+                p("A scheduled command waits for its time or its next attempt, a blocked one for its key, a paused name or a limit. Lateness is the wait of the oldest due command.")
                         .withClass("muted"),
                 each(
                         sources,

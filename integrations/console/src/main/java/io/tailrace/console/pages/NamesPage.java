@@ -23,6 +23,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorLog;
+import io.tailrace.operations.command.LimitView;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PauseAdmin.Pause;
 import io.tailrace.operations.progress.KafkaProgress;
@@ -33,7 +34,7 @@ import java.util.Map;
 
 /**
  * The console page that lists command and event names paused by an operator, a circuit breaker or a missing handler,
- * with actions to pause and resume them.
+ * with actions to pause and resume them. It also lists the limits.
  */
 public final class NamesPage {
 
@@ -107,7 +108,29 @@ public final class NamesPage {
                                 all,
                                 paused -> cells(visit, source, paused),
                                 "No name is paused, broken or without a handler.")),
-                visit.readOnly() ? text("") : div(h2("Pause a name"), pause));
+                visit.readOnly() ? text("") : div(h2("Pause a name"), pause),
+                limits(visit, source.config()));
+    }
+
+    /** Shows nothing without limits, because a role that may not read them finds none either. */
+    private DomContent limits(Visit visit, SourceConfig source) {
+        Snapshot<LimitView> view = backend.fromDatabase(
+                source,
+                List.of("limits"),
+                () -> backend.database(source)
+                        .call("listing limits", connection -> LimitView.read(connection, source.tables())));
+        List<LimitView.Limit> all = visit.read(view).map(LimitView::all).orElse(List.of());
+        List<String> columns = List.of("Limit", "Channel", "Names", "Allows", "State");
+        return all.isEmpty() ? text("") : div(h2("Limits"), Ui.table(columns, all, NamesPage::limitCells, ""));
+    }
+
+    private static List<DomContent> limitCells(LimitView.Limit limit) {
+        return List.of(
+                text(limit.name()),
+                text(limit.channel()),
+                text(String.join(", ", limit.patterns())),
+                text(limit.description()),
+                limit.isBinding() ? Ui.badge(Tone.WARN, "rows wait") : Ui.badge(Tone.MUTED, "not reached"));
     }
 
     private static List<DomContent> cells(Visit visit, SourceChoice source, PausedName paused) {

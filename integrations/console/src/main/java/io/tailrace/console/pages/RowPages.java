@@ -157,7 +157,8 @@ public final class RowPages {
                     .map(address ->
                             a("Run now, reschedule or cancel").withHref(address).withClass("button")));
         }
-        return actions.condWith(state == State.PAUSED, Ui.link("Paused names", "names", Map.of()));
+        return actions.condWith(state == State.PAUSED, Ui.link("Paused names", "names", Map.of()))
+                .condWith(state == State.LIMITED, Ui.link("Limits", "names", Map.of()));
     }
 
     private Page keys(Visit visit) {
@@ -204,7 +205,7 @@ public final class RowPages {
         return switch (state) {
             case DELIVERED, COMPLETED -> Tone.GOOD;
             case DEAD, STOPPED -> Tone.BAD;
-            case RETRYING, UNDELIVERABLE, PAUSED, BLOCKED -> Tone.WARN;
+            case RETRYING, UNDELIVERABLE, PAUSED, LIMITED, BLOCKED -> Tone.WARN;
             default -> Tone.MUTED;
         };
     }

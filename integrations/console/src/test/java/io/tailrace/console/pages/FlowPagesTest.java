@@ -90,6 +90,24 @@ class FlowPagesTest {
     }
 
     @Test
+    void listsLimitsAndWhetherRowsWait(Stack stack) throws Exception {
+        TailraceConfig config = config(
+                stack,
+                stack.bootstrapServers(),
+                List.of(source(stack, "west", stack.postgres().port())));
+        stack.execute(
+                "SELECT tailrace.confirm_limit('commands', 'partner', '{<b>*}', 'rate 5/s', 1)",
+                "SELECT tailrace.confirm_limit('billing', 'bank', '{*}', 'max-running 2', 1)",
+                "UPDATE tailrace.limit_rule SET confirmed_at = now() + interval '1 hour'",
+                "SELECT tailrace.park_flow('commands', 'limit partner <b>', 'partner', NULL)");
+        try (Console console = new Console(config, WRITABLE, Clock.systemUTC())) {
+            shows(console, "names", "", "&lt;b&gt;*");
+            assertThat(send(console, "GET", "names", "").body())
+                    .containsSubsequence("bank", "max-running 2", "not reached", "partner", "rate 5/s", "rows wait");
+        }
+    }
+
+    @Test
     void showsAndChangesASchedule(Stack stack) throws Exception {
         TailraceConfig config = config(
                 stack,

@@ -23,6 +23,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -96,6 +97,24 @@ class VerifyCalmTest {
             pipeline.awaitClean(Topics.COMMANDS, Map.of(DELIVERED, 3L, WAITING, 4L));
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 4L));
             pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 8L, DEAD, 3L, DISCARDED, 1L));
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void namesTheLimitThatHasParkedARow(Stack stack) throws SQLException {
+        Map<String, Object> limit = Map.of("commands", List.of("shop.work"), "rate", "1/d");
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.section("limits.daily", limit))) {
+            pipeline.startExecutor();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            stack.execute("INSERT INTO tailrace.internal_command (command_name, payload)"
+                    + " SELECT 'shop.work', json_build_object('n', n) FROM generate_series(1, 20) n");
+
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(pipeline.report().notes())
+                            .anyMatch(note -> note.endsWith("of commands: waiting for the limit daily")));
+            assertThat(pipeline.parts.run("commands count")).contains("limited by daily (rate 1/d): ");
         }
     }
 
