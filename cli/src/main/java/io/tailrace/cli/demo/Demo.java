@@ -13,6 +13,7 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.replay.Replay.Outcome;
+import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.operations.verify.Verifier;
 import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.operations.verify.VerifyRequest;
@@ -102,6 +103,7 @@ final class Demo {
             }
         }
         database.setSwitch(DemoScenario.CARRIER, true);
+        new ScheduleAdmin(stack.config().source()).resume(DemoSchedule.NAME);
         try (RunningConsole console = RunningConsole.startForDevelopment(stack.repairedConfig());
                 Connection connection = database.connect()) {
             progress.accept(
@@ -121,8 +123,13 @@ final class Demo {
         String servers = stack.config().kafka().bootstrapServers();
         try (DemoTopicObserver observer = new DemoTopicObserver(servers, destinationFilter(stack))) {
             reportProgress("the shop opens: %d orders of %d customers", DemoScenario.ORDERS, DemoScenario.CUSTOMERS);
+            DemoLimit.insertCommands(database);
+            reportProgress(
+                    "%d newsletters are due at once; the limit %s allows %d a second",
+                    DemoScenario.CUSTOMERS, DemoLimit.NAME, DemoLimit.PER_SECOND);
             DemoShop.TransactionCounts transactions = new DemoShop(database).writeOrders();
             reportProgress("%d orders committed, %d rolled back", transactions.committed(), transactions.rolledBack());
+            awaitReports(stack, database);
 
             await("all rows except the two poison rows to arrive", stack, () -> {
                 DeliverySnapshot snapshot = snapshot(database, observer);
@@ -161,6 +168,19 @@ final class Demo {
                             stack.repairedConfig().router().routes()));
             return DemoSummary.of(transactions, results, replayed, verified, elapsedMs() / 1000.0);
         }
+    }
+
+    /** Pauses the schedule after its first runs, because rows can be counted only when no more are added. */
+    private void awaitReports(DemoStack stack, ShopDatabase database)
+            throws SQLException, InterruptedException, DemoAbortedException {
+        await(
+                "the schedule to run",
+                stack,
+                () -> DemoSchedule.count(database.effects()).total() >= DemoSchedule.MIN_RUNS);
+        new ScheduleAdmin(stack.config().source()).pause(DemoSchedule.NAME, "demo", "counting");
+        reportProgress(
+                "the schedule %s has run every %d s; pausing it for the count",
+                DemoSchedule.NAME, DemoSchedule.INTERVAL_SECONDS);
     }
 
     private static long replay(DeadLetterAdmin deadLetters) {
@@ -209,6 +229,8 @@ final class Demo {
                         effects.stream()
                                 .map(effect -> effect.commandId().toString())
                                 .toList()),
+                DemoSchedule.count(effects),
+                DemoLimit.mostStartsInASecond(database),
                 outOfOrder,
                 countDistinctIds(retriesAndDeadLetters, Demo::isRetry),
                 countDistinctIds(

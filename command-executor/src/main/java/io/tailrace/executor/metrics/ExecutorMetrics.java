@@ -94,8 +94,9 @@ public final class ExecutorMetrics extends HandlerMetrics {
         List.of("handler.missing", "unreadable", "client.restarts").forEach(name -> count(name, 0));
     }
 
-    public void registerBusyWorkers(Supplier<Number> busy) {
-        gauge("running", "Busy workers", busy, null);
+    public void registerBusyWorkers(Supplier<Number> busy, Supplier<Number> external) {
+        gauge("running", "Busy workers, up to the configured number", busy, null);
+        gauge("running.external", "External handlers that are running", external, null);
     }
 
     public void registerConsuming(BooleanSupplier isConsuming) {
@@ -185,6 +186,15 @@ public final class ExecutorMetrics extends HandlerMetrics {
 
     public void recordAttempts(String name, int used) {
         count("attempts", used, "name", label(name));
+    }
+
+    /** Counts that a limit has made the rows of a name and tenant wait in this executor. */
+    public void recordLimitWait(String limit) {
+        count("limited", 1, "limit", limit, "action", "waited");
+    }
+
+    public void recordParked(String limit) {
+        count("limited", 1, "limit", limit, "action", "parked");
     }
 
     public void recordMissingHandler() {

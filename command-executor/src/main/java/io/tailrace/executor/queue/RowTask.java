@@ -1,5 +1,6 @@
 package io.tailrace.executor.queue;
 
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -11,23 +12,90 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RowTask {
 
-    private final DueRecord record;
+    private final QueuedRecord queued;
     private final PartitionAssignment assignment;
     private final KeyedWorkerPool queues;
+    private final long queuedAtNanos = System.nanoTime();
+    private Flow flow;
+
+    /** Kept only while a worker has the queue. A race merely unpacks the record twice. */
+    private @Nullable DueRecord unpacked;
+
     private @Nullable Object attachment;
     private boolean alone;
+    private boolean mayBeParked = true;
     boolean suspect;
     boolean ranAsSuspect;
+
+    /** Set if the time limit of isolation passed while this suspect waited. It no longer has to run alone. */
+    boolean staysSuspect;
+
+    int backoffs;
     boolean finished;
 
-    RowTask(DueRecord record, PartitionAssignment assignment, KeyedWorkerPool queues) {
-        this.record = record;
+    RowTask(QueuedRecord queued, PartitionAssignment assignment, KeyedWorkerPool queues) {
+        this.queued = queued;
+        this.flow = queued.flow();
         this.assignment = assignment;
         this.queues = queues;
     }
 
     public DueRecord record() {
+        DueRecord record = unpacked;
+        if (record == null) {
+            record = queued.unpack();
+            unpacked = record;
+        }
         return record;
+    }
+
+    public Flow flow() {
+        return flow;
+    }
+
+    /** Sets the flow to that of the database row, from the next turn on. A record that an operator causes lacks the tenant. */
+    public void correctFlow(Flow ofRow) {
+        flow = ofRow;
+    }
+
+    boolean precedesTakeover() {
+        return assignment.precedesTakeover(queued.offset());
+    }
+
+    public boolean isFromLane() {
+        return queued.isFromLane();
+    }
+
+    /** The rows that wait with this one if a limit refuses it. */
+    public Scope.OfOrigin scope() {
+        return new Scope.OfOrigin(flow, isFromLane());
+    }
+
+    public Duration timeInQueue() {
+        return Duration.ofNanos(System.nanoTime() - queuedAtNanos);
+    }
+
+    public boolean mayBeParked() {
+        return mayBeParked;
+    }
+
+    /** Makes this row wait for its limits in the queue, however long that takes. */
+    public void neverPark() {
+        mayBeParked = false;
+    }
+
+    Object queueKey() {
+        return queued.queueKey();
+    }
+
+    /** Frees the unpacked record, which the heap budget does not count. */
+    void repack() {
+        unpacked = null;
+    }
+
+    /** Returns an untried task for the same record. */
+    RowTask copy() {
+        return new RowTask(queued, assignment, queues);
     }
 
     /** The state that a worker keeps between runs of this task, created on first use. */
@@ -59,7 +127,7 @@ public final class RowTask {
 
     /** Allows the committed offset to advance past this record. */
     public void settle() {
-        assignment.offsetTracker().settle(record.offset());
+        assignment.offsetTracker().settle(queued.offset());
     }
 
     /**
@@ -70,7 +138,7 @@ public final class RowTask {
         queues.resubmit(this);
     }
 
-    /** Whether this row may have crashed the partition's previous owner. Only one suspect runs at a time. */
+    /** Whether this row may have crashed the partition's previous owner. See {@link CrashIsolation}. */
     public boolean isSuspect() {
         return suspect;
     }

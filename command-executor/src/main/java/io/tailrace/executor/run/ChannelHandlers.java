@@ -13,6 +13,7 @@ import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.EventPayloadHandler;
+import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.PayloadUnreadable;
@@ -43,6 +44,10 @@ public record ChannelHandlers(String channel, Handlers handlers) {
         return isCommands()
                 ? handlers.find(name).isPresent()
                 : handlers.events().handles(channel, name);
+    }
+
+    public boolean isExternal(String name) {
+        return isCommands() && handlers.find(name).orElse(null) instanceof ExternalHandler;
     }
 
     /**

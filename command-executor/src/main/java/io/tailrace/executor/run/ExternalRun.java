@@ -3,7 +3,6 @@ package io.tailrace.executor.run;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowDecision;
-import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -41,13 +40,6 @@ final class ExternalRun {
 
     final Claim claim;
     final RowDecision.RunHandler decision;
-
-    /** False while the commit of the lease is in doubt. Used only by the worker. */
-    boolean started;
-
-    /** Null after a success. Before the run it returns the lease without using an attempt. Used only by the worker. */
-    @Nullable
-    RowDecision failure = new RowDecision.ClaimAgain(BackoffReason.LOST);
 
     private final DataSource pool;
     private final CommandTable table;

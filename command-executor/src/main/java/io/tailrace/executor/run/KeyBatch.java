@@ -1,9 +1,13 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.CommandTable;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.queue.Flow;
 import io.tailrace.executor.queue.KeyQueue;
 import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.reply.ExecutorReply;
@@ -18,7 +22,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive rows of one key that a worker processes on one connection, each in its own transaction.
+ * Consecutive rows of one key and flow that a worker processes on one connection, each in its own transaction.
  *
  * <p>Only the last commit waits for the WAL flush, which covers the earlier ones. No reply is sent and no offset
  * advances before that. So a server crash loses effects and stamp together, and the record is read again. Different
@@ -36,6 +40,7 @@ final class KeyBatch {
 
     private final KeyQueue queue;
     private final WorkerContext context;
+    private final boolean isExternal;
     private final List<RowTask> rows = new ArrayList<>();
     private final Map<RowTask, Report> unreported = new LinkedHashMap<>();
     private final long startNanos = System.nanoTime();
@@ -43,6 +48,7 @@ final class KeyBatch {
     private int firstUnreported;
     private Duration delay = Duration.ZERO;
     private @Nullable RowTask unflushed;
+    private Admission admission;
 
     /**
      * @param reply null if the router awaits none
@@ -51,20 +57,49 @@ final class KeyBatch {
      */
     record Report(@Nullable ExecutorReply reply, OptionalLong asOfNanos, boolean isBlocked) {}
 
-    KeyBatch(KeyQueue queue, WorkerContext context) {
+    /** @param admission that of the first row */
+    KeyBatch(KeyQueue queue, WorkerContext context, Admission admission) {
+        this.admission = admission;
         this.queue = queue;
         this.context = context;
+        Flow flow = queue.head().flow();
+        this.isExternal = context.channel().handlers().isExternal(flow.name());
         rows.add(queue.head());
         if (!queue.head().isSuspect()) {
-            // A row that was claimed before starts a batch of its own.
+            // A row that was claimed before starts a batch of its own, and another flow waits for its own turn.
             queue.following(MAX_ROWS - 1).stream()
-                    .takeWhile(task -> !task.hasAttachment())
+                    .takeWhile(task -> !task.hasAttachment() && task.flow().equals(flow))
                     .forEach(rows::add);
         }
     }
 
     RowTask current() {
         return rows.get(current);
+    }
+
+    ClaimState state() {
+        return ClaimState.of(current());
+    }
+
+    /** What the limits allow for the current row. */
+    Admission admission() {
+        return admission;
+    }
+
+    /** See {@link Permit#start}. */
+    boolean startRun() {
+        return admission instanceof Permit permit && permit.start();
+    }
+
+    void releasePermit() {
+        if (admission instanceof Permit permit) {
+            permit.release();
+        }
+    }
+
+    /** Whether the batch has a worker for external handlers. */
+    boolean isExternal() {
+        return isExternal;
     }
 
     /** The queued rows after the current one. */
@@ -91,9 +126,18 @@ final class KeyBatch {
         unflushed = async ? current() : null;
     }
 
+    /** Backs off after a run that uses no attempt. */
+    void repeat(RowDecision.ClaimAgain repeat) {
+        if (repeat.reason() != BackoffReason.LOST) {
+            state().countConflict();
+        }
+        backOff(repeat.reason());
+    }
+
     /** Has the current row claimed again, after a wait that doubles each time. */
     void backOff(BackoffReason reason) {
-        long factor = 1L << Math.min(ClaimState.of(current()).backoffs++, 30);
+        long factor = 1L << Math.min(state().backoffs(), 30);
+        state().countBackoff();
         long millis = switch (reason) {
             case CONFLICT -> Math.min(5 * factor, 50);
             case BUSY, FENCED -> Math.min(5 * factor, MAX_BUSY_BACKOFF.toMillis());
@@ -120,8 +164,10 @@ final class KeyBatch {
         if (unflushed != current() || !queue.canContinue()) {
             return false;
         }
+        releasePermit();
         current++;
-        return true;
+        admission = context.admit(current());
+        return !(admission instanceof Admission.Wait);
     }
 
     /** Makes asynchronous commits durable by committing a row lock. The key is not locked, since another worker may have it by now. */

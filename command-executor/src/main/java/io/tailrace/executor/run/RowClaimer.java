@@ -13,7 +13,10 @@ import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.queue.Flow;
 import io.tailrace.executor.queue.RowTask;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -34,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * <p>A row whose handler crashes the process uses an attempt, so that it cannot cause an endless crash loop. The first
  * rows of a partition whose owner died are suspects; that first crash is not counted. A suspect gets a committed
  * provisional failure before it runs, and the run's transaction removes that failure. If this process dies too, the
- * failure stays and the next owner reports it. Suspects of one channel run one at a time, so that a crash costs only one
- * of them an attempt.
+ * failure stays and the next owner reports it. As far as time allows, suspects run one at a time, so that a crash
+ * costs only one of them an attempt.
  */
 final class RowClaimer {
 
@@ -66,7 +69,7 @@ final class RowClaimer {
     /** A claim in an open transaction, and the next action for its row. */
     record Claimed(Claim claim, RowDecision decision) {}
 
-    Claimed claim(Connection connection, RowTask task) throws SQLException {
+    Claimed claim(Connection connection, RowTask task, Admission admission) throws SQLException {
         Claim claim = lock(connection, task);
         logDelay(connection, task, claim.verdict());
         RowDecision withoutRun = switch (claim.verdict()) {
@@ -88,26 +91,47 @@ final class RowClaimer {
             return new Claimed(claim, channel.policy(claim, task).payloadUnreachable());
         }
         RowDecision decision = findHandler(connection, task, claim);
+        if (decision instanceof RowDecision.RunHandler found
+                && !(admission instanceof Permit permit && permit.covers(flowOf(claim)))) {
+            return new Claimed(claim, withoutPermit(connection, task, flowOf(claim), found, admission));
+        }
         // For an external handler the lease counts the attempt after a crash.
         if (decision instanceof RowDecision.RunHandler run
                 && !(run.handler() instanceof ExternalHandler)
                 && task.isSuspect()
-                && ClaimState.of(task).beforeFailure == null) {
+                && ClaimState.of(task).provisionalFailure() == null) {
             commitProvisionalFailure(connection, task, claim);
-            return claim(connection, task);
+            return claim(connection, task, admission);
         }
         return new Claimed(claim, decision);
     }
 
+    static Flow flowOf(Claim claim) {
+        return new Flow(claim.name(), claim.requireRow().origin().tenantId());
+    }
+
+    private RowDecision withoutPermit(
+            Connection connection, RowTask task, Flow ofRow, RowDecision.RunHandler run, Admission admission)
+            throws SQLException {
+        if (!(admission instanceof Admission.Park refusal) || !ofRow.equals(task.flow())) {
+            // The limits were asked about the record's name and tenant, which are not the row's.
+            task.correctFlow(ofRow);
+        } else if (run.probe()) {
+            // The circuit breaker waits for this very row.
+            task.neverPark();
+        } else {
+            return context.limits().park(connection, refusal, ofRow);
+        }
+        return new RowDecision.Readmit();
+    }
+
     /** Locks a row. Its provisional failure, if any, is removed in the same transaction. */
     private Claim lock(Connection connection, RowTask task) throws SQLException {
-        ClaimRequest request = task.record().row();
         ClaimState state = ClaimState.of(task);
-        if (state.failure != null) {
-            request = request.withRevision(state.failure.revision());
-            if (state.beforeFailure != null) {
-                table.refundAttempt(connection, state.failure, state.beforeFailure);
-            }
+        ClaimRequest request = state.atOwnRevision(task.record().row());
+        ClaimState.ProvisionalFailure failure = state.provisionalFailure();
+        if (failure != null) {
+            table.refundAttempt(connection, failure.stamp(), failure.before());
         }
         Claim claim = table.claim(connection, request);
         if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.requireRow())) {
@@ -124,9 +148,8 @@ final class RowClaimer {
         if (task.record().row().rejected()) {
             return channel.policy(claim, task).rejectedByRouter(task.record().headers());
         }
-        RowDecision unstamped = ClaimState.of(task).unstamped;
-        if (unstamped != null) {
-            return unstamped;
+        if (ClaimState.of(task).phase() instanceof ClaimState.Unstamped unstamped) {
+            return unstamped.decision();
         }
         if (crashedInLastAttempt(claim.requireRow())) {
             return FailurePolicy.CRASHED_IN_LAST_ATTEMPT;
@@ -189,9 +212,9 @@ final class RowClaimer {
         RowDecision failure = channel.policy(claim, task).provisionalFailure();
         Stamp stamp = table.stamp(connection, claim, failure, false).orElseThrow(RowStamper::claimLost);
         // Before the commit, whose acknowledgement may be lost. Removing a failure that was not committed is harmless.
-        ClaimState state = ClaimState.of(task);
-        state.failure = stamp;
-        state.beforeFailure = claim.requireRow().progress();
+        ClaimState.of(task)
+                .charge(new ClaimState.ProvisionalFailure(
+                        stamp, claim.requireRow().progress()));
         connection.commit();
         task.markSuspectRun();
     }
@@ -208,7 +231,7 @@ final class RowClaimer {
     /** For rows that this executor does not claim again. Their next owner finds a higher revision and has them dispatched again. */
     void refundAll(List<RowTask> tasks) {
         List<RowTask> marked = tasks.stream()
-                .filter(task -> ClaimState.of(task).beforeFailure != null)
+                .filter(task -> ClaimState.of(task).provisionalFailure() != null)
                 .toList();
         if (marked.isEmpty()) {
             return;
@@ -228,17 +251,18 @@ final class RowClaimer {
 
     private void refund(Connection connection, RowTask task) throws SQLException {
         ClaimState state = ClaimState.of(task);
-        if (state.failure != null && state.beforeFailure != null) {
-            table.refundAttempt(connection, state.failure, state.beforeFailure);
+        ClaimState.ProvisionalFailure failure = state.provisionalFailure();
+        if (failure != null) {
+            table.refundAttempt(connection, failure.stamp(), failure.before());
             connection.commit();
-            state.beforeFailure = null;
+            state.onRefundCommitted();
         }
     }
 
     /** Logs when a row stays locked or invisible, and when a locked row is free again. */
     private void logDelay(Connection connection, RowTask task, Claim.Verdict verdict) throws SQLException {
         ClaimRequest row = task.record().row();
-        int backoffs = ClaimState.of(task).backoffs;
+        int backoffs = ClaimState.of(task).backoffs();
         if (verdict == Claim.Verdict.BUSY) {
             logLockHolders(connection, row, backoffs);
         } else if (!loggedRows.isEmpty() && loggedRows.remove(row.id())) {

@@ -9,6 +9,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.ExecutorTestConfigs;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.KeyedWorkerPool;
+import io.tailrace.executor.queue.WorkerCounts;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,7 @@ class ConsumerErrorTest {
                 null);
         ExecutorMetrics metrics = new ExecutorMetrics(new SimpleMeterRegistry(), "default", "commands", 1);
 
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(1);
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false);
                 ExecutorConsumer consumer = new ExecutorConsumer(config, spec, queues, metrics)) {
             consumer.start();
 

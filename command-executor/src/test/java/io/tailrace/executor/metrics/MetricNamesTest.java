@@ -84,7 +84,7 @@ class MetricNamesTest {
     void theReferenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "commands", 1);
-        metrics.registerBusyWorkers(() -> 0);
+        metrics.registerBusyWorkers(() -> 0, () -> 0);
         metrics.registerConsuming(() -> true);
         metrics.registerStuckHandlers(() -> 2);
         metrics.intakeRestarted();
@@ -99,6 +99,7 @@ class MetricNamesTest {
         metrics.recordBackoff(BackoffReason.BUSY);
         metrics.recordReply(RecordKind.DONE);
         metrics.recordFailedReply();
+        metrics.recordLimitWait("partner");
         metrics.recordOutdatedReply();
         metrics.registerScrubLag(() -> 0);
         metrics.recordScrubbed(0);

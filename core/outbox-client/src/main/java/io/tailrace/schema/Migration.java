@@ -4,6 +4,7 @@ import io.tailrace.contract.Sha256;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -26,9 +27,27 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 3;
+    static final int REVISION = 5;
 
     static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
+
+    static final Migration SCHEDULES =
+            versioned(15, "schedules", Scope.ALL, "recurring_command", "recurring_occurrence");
+
+    private static final Migration PERMITS = versioned(
+            16,
+            "permits",
+            Scope.ALL,
+            "limit_rule",
+            "limit_executor",
+            "limit_share",
+            "limit_spent",
+            "limit_backlog",
+            "limit_woken");
+
+    /** The repeatable files that an existing schema gets only with a later version. */
+    private static final Map<String, Migration> INTRODUCED_BY = Map.of(
+            "R__schedules", SCHEDULES, "R__schedule_runs", SCHEDULES, "R__permits", PERMITS, "R__parking", PERMITS);
 
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
     static final List<Migration> ALL = List.of(
@@ -54,13 +73,19 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(14, "inbox_owner", Scope.INBOX, "inbox_owner"),
             versioned(14, "command_keys", Scope.ALL),
             versioned(14, "message_key", Scope.ALL, "message_key"),
+            SCHEDULES,
+            PERMITS,
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
             repeatable("command_claims", Scope.ALL),
             repeatable("external_claims", Scope.ALL),
             repeatable("commands", Scope.ALL),
+            repeatable("permits", Scope.ALL),
+            repeatable("parking", Scope.ALL),
             repeatable("pauses", Scope.ALL),
+            repeatable("schedules", Scope.ALL),
+            repeatable("schedule_runs", Scope.ALL),
             repeatable("emit", Scope.ALL),
             repeatable("inserts", Scope.ALL));
 
@@ -94,6 +119,16 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
         return ALL.stream()
                 .filter(migration -> scope.contains(migration.part()))
                 .toList();
+    }
+
+    /** Whether the function with this signature is created only after a version that the schema still lacks. */
+    static boolean isNewFunction(String signature, MigrationHistory history) {
+        String name = SqlTemplate.literal(signature.substring(0, signature.indexOf('(')));
+        return ALL.stream()
+                .filter(file -> Optional.ofNullable(INTRODUCED_BY.get(file.description()))
+                        .filter(history::needs)
+                        .isPresent())
+                .anyMatch(file -> file.functionNames().contains(name));
     }
 
     String label() {

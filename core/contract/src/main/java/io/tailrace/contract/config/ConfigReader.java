@@ -6,6 +6,7 @@ import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.contract.schedule.Schedule;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,6 +72,8 @@ public final class ConfigReader {
         Value<ExecutorConfig> executor = readExecutor(root.section("executor"));
         List<Value<SubscriptionConfig>> subscriptions = new ArrayList<>();
         subscriptionSections.forEach((name, section) -> subscriptions.add(readSubscription(name, section)));
+        List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
+        List<Value<LimitConfig>> limits = LimitsReader.read(root.section("limits"), subscriptionSections.keySet());
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
         Value<VerifyConfig> verify = readVerify(root.section("verify"));
@@ -90,7 +93,9 @@ public final class ConfigReader {
                 retention.get(),
                 http.get(),
                 console.get(),
-                verify.get()));
+                verify.get(),
+                schedules.stream().map(Value::get).toList(),
+                limits.stream().map(Value::get).toList()));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {

@@ -2,6 +2,7 @@ package io.tailrace.contract.config;
 
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.schedule.Schedule;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,8 @@ import java.util.stream.Stream;
  *
  * @param sources at least one, in file order, with distinct names and tables
  * @param subscriptions sorted by name, with distinct names
+ * @param schedules those of all sources, also in a single-source copy
+ * @param limits with distinct names; each source is counted separately
  */
 public record TailraceConfig(
         Namespace namespace,
@@ -32,7 +35,9 @@ public record TailraceConfig(
         RetentionConfig retention,
         HttpConfig http,
         ConsoleConfig console,
-        VerifyConfig verify) {
+        VerifyConfig verify,
+        List<Schedule> schedules,
+        List<LimitConfig> limits) {
 
     public TailraceConfig {
         Objects.requireNonNull(namespace, "namespace");
@@ -49,6 +54,11 @@ public record TailraceConfig(
         Objects.requireNonNull(http, "http");
         Objects.requireNonNull(console, "console");
         Objects.requireNonNull(verify, "verify");
+        schedules = List.copyOf(schedules);
+        limits = List.copyOf(limits);
+        if (limits.stream().map(LimitConfig::name).distinct().count() < limits.size()) {
+            throw new IllegalArgumentException("two limits have the same name; rename one of them");
+        }
         if (sources.isEmpty()) {
             throw new IllegalArgumentException("a configuration needs at least one source");
         }
@@ -59,6 +69,41 @@ public record TailraceConfig(
         SourceConflicts.find(sourcesByPath).forEach((path, problem) -> {
             throw new IllegalArgumentException(path + " " + problem);
         });
+    }
+
+    /** Creates a configuration without schedules or limits. */
+    public TailraceConfig(
+            Namespace namespace,
+            List<SourceConfig> sources,
+            KafkaConfig kafka,
+            TopicsConfig topics,
+            OutboxConfig outbox,
+            EngineConfig engine,
+            RouterConfig router,
+            ExecutorConfig executor,
+            List<SubscriptionConfig> subscriptions,
+            RedactConfig redact,
+            RetentionConfig retention,
+            HttpConfig http,
+            ConsoleConfig console,
+            VerifyConfig verify) {
+        this(
+                namespace,
+                sources,
+                kafka,
+                topics,
+                outbox,
+                engine,
+                router,
+                executor,
+                subscriptions,
+                redact,
+                retention,
+                http,
+                console,
+                verify,
+                List.of(),
+                List.of());
     }
 
     /** Creates a configuration with the default settings for verification. */
@@ -208,14 +253,34 @@ public record TailraceConfig(
                 section instanceof RetentionConfig other ? other : retention,
                 http,
                 console,
-                verify);
+                verify,
+                schedules,
+                limits);
     }
 
     /** Returns a copy with the given subscriptions. */
     public TailraceConfig subscribing(List<SubscriptionConfig> newSubscriptions) {
+        return withLists(sources, newSubscriptions, schedules, limits);
+    }
+
+    /** Returns a copy with the given schedules. */
+    public TailraceConfig scheduling(List<Schedule> newSchedules) {
+        return withLists(sources, subscriptions, newSchedules, limits);
+    }
+
+    /** Returns a copy with the given limits. */
+    public TailraceConfig limiting(List<LimitConfig> newLimits) {
+        return withLists(sources, subscriptions, schedules, newLimits);
+    }
+
+    private TailraceConfig withLists(
+            List<SourceConfig> newSources,
+            List<SubscriptionConfig> newSubscriptions,
+            List<Schedule> newSchedules,
+            List<LimitConfig> newLimits) {
         return new TailraceConfig(
                 namespace,
-                sources,
+                newSources,
                 kafka,
                 topics,
                 outbox,
@@ -227,7 +292,9 @@ public record TailraceConfig(
                 retention,
                 http,
                 console,
-                verify);
+                verify,
+                newSchedules,
+                newLimits);
     }
 
     public List<String> subscriptionNames() {
@@ -247,21 +314,7 @@ public record TailraceConfig(
 
     /** Returns a copy with the given sources. */
     public TailraceConfig of(List<SourceConfig> newSources) {
-        return new TailraceConfig(
-                namespace,
-                newSources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http,
-                console,
-                verify);
+        return withLists(newSources, subscriptions, schedules, limits);
     }
 
     /** Returns one single-source configuration per source, in the order of {@link #sources}. */

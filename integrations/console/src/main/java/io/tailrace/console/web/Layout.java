@@ -44,6 +44,7 @@ public record Layout(String namespace) {
             Map.entry("replays", "Replays"),
             Map.entry("keys", "Keys"),
             Map.entry("commands", "Commands"),
+            Map.entry("schedules", "Schedules"),
             Map.entry("names", "Names"),
             Map.entry("log", "Log"));
 
@@ -53,7 +54,9 @@ public record Layout(String namespace) {
             "skip", "dead-letters",
             "discard", "dead-letters",
             "replay", "dead-letters",
-            "command", "commands");
+            "command", "commands",
+            "schedule", "schedules",
+            "schedule-removal", "schedules");
 
     /** @param notice the result of the user's last action */
     public String render(Visit visit, Page page, Optional<Routes.ActionResult> notice) {

@@ -11,6 +11,7 @@ import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.operations.upkeep.UpkeepMetrics;
 import io.tailrace.router.OutboxRouter;
@@ -32,8 +33,10 @@ public enum PartType {
             case ENGINE ->
                 MultiSourcePart.of(config, singleSource -> createEngine(singleSource, metrics, clock, onStuck));
             case ROUTER -> new OutboxRouter(config, metrics, clock);
-            case EXECUTOR ->
-                MultiSourcePart.of(config, singleSource -> executor(singleSource, handlers, metrics, clock));
+            case EXECUTOR -> {
+                DeclaredSchedules.requireSources(config, handlers);
+                yield MultiSourcePart.of(config, singleSource -> executor(singleSource, handlers, metrics, clock));
+            }
         };
     }
 

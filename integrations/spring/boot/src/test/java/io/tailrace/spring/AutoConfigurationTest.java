@@ -10,6 +10,7 @@ import io.micrometer.tracing.TraceContext;
 import io.micrometer.tracing.Tracer;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.Handlers;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -65,6 +66,14 @@ class AutoConfigurationTest {
                                     context.getBean(TailraceTemplate.class).toJson(1))
                             .hasMessageContaining("PayloadWriter");
                 });
+    }
+
+    @Test
+    void collectsScheduleBeans() {
+        Schedule report = Schedule.cron("report", "reports.nightly", "@daily");
+        runner.withBean(Schedule.class, () -> report)
+                .run(context ->
+                        assertThat(context.getBean(Handlers.class).schedules()).containsExactly(report));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.client.Command;
 import io.tailrace.client.CommandChange;
 import io.tailrace.client.Event;
+import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.spring.JpaTransactionsTest.Effect;
@@ -50,7 +51,7 @@ class TestSliceTest {
         database = JpaTransactionsTest.dataSource(stack);
         var framework = new TestContextManager(Cases.class);
         try {
-            for (String name : List.of("followsTheClock", "undoesFailedRuns", "followsTheClock")) {
+            for (String name : List.of("followsTheClock", "undoesFailedRuns", "runsSchedules", "followsTheClock")) {
                 var cases = new Cases();
                 var method = Cases.class.getDeclaredMethod(name);
                 framework.prepareTestInstance(cases);
@@ -68,7 +69,7 @@ class TestSliceTest {
 
     @TailraceTest
     @DirtiesContext
-    @TestPropertySource(properties = {"tailrace.config=classpath:offline.yml", "spring.main.banner-mode=off"})
+    @TestPropertySource(properties = {"tailrace.config=classpath:test-slice.yml", "spring.main.banner-mode=off"})
     static class Cases {
         @Autowired
         TailraceTesting testing;
@@ -104,6 +105,13 @@ class TestSliceTest {
             assertThat(saved()).containsExactly(1, 2);
         }
 
+        void runsSchedules() throws SQLException {
+            testing.startSchedules();
+            testing.advance(Duration.ofDays(1));
+            assertThat(testing.drain()).hasSize(2);
+            assertThat(saved()).containsExactly(7, 8);
+        }
+
         private List<Integer> saved() {
             return entities.createQuery("SELECT id FROM effect ORDER BY id", Integer.class)
                     .getResultList();
@@ -115,6 +123,11 @@ class TestSliceTest {
 
         @Configuration(proxyBeanMethods = false)
         static class Application {
+            @Bean
+            Schedule daily() {
+                return Schedule.cron("from-bean", "save", "@daily").json("8");
+            }
+
             @Bean
             DataSource dataSource() {
                 return Objects.requireNonNull(database);

@@ -24,6 +24,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,14 @@ public final class TailracePipeline implements ContenderPipeline {
         return this;
     }
 
+    /** Adds a limit with both kinds of bound, each far above what the executor can reach. */
+    TailracePipeline withLimitOn(String name) {
+        file.set("limits.generous.commands", List.of(name));
+        file.set("limits.generous.max-running", 10_000);
+        file.set("limits.generous.rate", "1000000/s");
+        return this;
+    }
+
     /** The engine counts a row when its batch is committed. */
     public TailracePipeline withEngine() {
         SimpleMeterRegistry registry = newRegistry();
@@ -73,9 +82,19 @@ public final class TailracePipeline implements ContenderPipeline {
     }
 
     public TailracePipeline withExecutor(boolean sharesTransaction) {
-        Handlers handlers = Handlers.of(new ReminderHandler(new CommandWork(), sharesTransaction));
+        return withExecutor(sharesTransaction, Optional.empty());
+    }
+
+    TailracePipeline withExecutor(boolean sharesTransaction, Optional<Noise> noise) {
+        Handlers.Builder handlers =
+                Handlers.builder().add(new ReminderHandler(new CommandWork(), sharesTransaction, noise));
+        noise.ifPresent(noisy -> {
+            handlers.add(new HangingHandler(noisy));
+            String webhook = "executor.webhooks." + Noise.WEBHOOK;
+            file.set(webhook + ".url", noisy.receiver().toString()).set(webhook + ".allow-private", "true");
+        });
         SimpleMeterRegistry registry = newRegistry();
-        parts.add(new CommandExecutor(config(), handlers, registry, Clock.systemUTC()));
+        parts.add(new CommandExecutor(config(), handlers.build(), registry, Clock.systemUTC()));
         delivered = () -> count(registry.find("tailrace.executor.processed")
                 .tag("outcome", "completed")
                 .counter());
@@ -127,7 +146,22 @@ public final class TailracePipeline implements ContenderPipeline {
         return ConfigReader.readOrThrow(file.root());
     }
 
-    private record ReminderHandler(CommandWork work, boolean sharesTransaction) implements CommandHandler {
+    private record HangingHandler(Noise noise) implements CommandHandler {
+
+        @Override
+        public Set<String> names() {
+            return Set.of(Noise.HANGING);
+        }
+
+        @Override
+        public Result handle(CommandContext command) {
+            noise.hang();
+            return Result.success();
+        }
+    }
+
+    private record ReminderHandler(CommandWork work, boolean sharesTransaction, Optional<Noise> noise)
+            implements CommandHandler {
 
         @Override
         public Set<String> names() {
@@ -137,7 +171,9 @@ public final class TailracePipeline implements ContenderPipeline {
         @Override
         public Result handle(CommandContext command) throws SQLException {
             byte[] payload = command.payload().orElseThrow().array();
-            work.run(command.connection(), payload, command.orderingKey().orElse(""));
+            String key = command.orderingKey().orElse("");
+            noise.ifPresent(noisy -> noisy.delayIfSlow(key));
+            work.run(command.connection(), payload, key);
             return Result.success();
         }
     }

@@ -98,7 +98,9 @@ public final class CommandsProof {
             faults.requireAlive();
             requireNoFailure();
         });
+        LimitsWorkload limits = LimitsWorkload.start(testbed, writers);
         AtomicLong rolledBack = CommandsWorkload.start(writers);
+        SchedulesWorkload schedules = SchedulesWorkload.start(testbed);
         for (int i = 1; i <= settings.kills(); i++) {
             ExecutorFaults.Point point = faults.injectNext();
             kills.add(point);
@@ -120,6 +122,8 @@ public final class CommandsProof {
         }
         writers.finish();
         testbed.log("Kills finished; waiting for pending commands");
+        schedules.finish(this::supervise);
+        limits.finish(this::supervise);
         awaitDone();
         awaitDeadLetters();
         testbed.sql.execute(ScriptedHandler.REPAIR_SQL);
@@ -142,6 +146,8 @@ public final class CommandsProof {
                 new CommandsChecker.Coverage(
                         rolledBack.get(), waitedForBroker, waitedForDatabase, splits, replays.unfinished()));
         addSharedCoverage(verdict, faults);
+        schedules.addChecks(verdict);
+        limits.addChecks(verdict, faults);
         verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());
         if (!longOutage.isZero()) {
             outage.addCoverage(verdict);

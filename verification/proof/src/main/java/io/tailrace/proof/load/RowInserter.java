@@ -18,9 +18,10 @@ public final class RowInserter {
     /** The delay of commands that never become due during a proof. */
     public static final long FAR_AHEAD_MS = TimeUnit.DAYS.toMillis(7);
 
-    /** The FROM clause of all other commands that are still pending. */
+    /** The FROM clause of all other commands that are still pending, except those of schedules. */
     public static final String PENDING_COMMANDS =
-            "tailrace.internal_command WHERE status = 'PENDING' AND run_at < now() + interval '1 hour'";
+            "tailrace.internal_command WHERE status = 'PENDING' AND run_at < now() + interval '1 hour' AND "
+                    + ScriptedHandler.IS_SCRIPTED;
 
     private static final String LARGE_PADDING = "x".repeat(3_000);
 

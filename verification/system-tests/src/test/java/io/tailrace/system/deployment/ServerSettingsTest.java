@@ -34,6 +34,7 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SimpleTimeZone;
 import java.util.TimeZone;
@@ -115,6 +116,26 @@ class ServerSettingsTest {
             for (int i = 0; i < 10; i++) {
                 assertNoSessionSettingsLeaked(pooled);
             }
+        } finally {
+            pooler.destroyForcibly();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void limitsWorkThroughPooler(Stack stack, @TempDir Path directory) throws Exception {
+        Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
+        int port = LocalPorts.findFree();
+        Process pooler = startPgBouncer(stack, directory, port);
+        try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
+            stack.execute("ALTER ROLE " + stack.namespace() + " RESET idle_session_timeout");
+            migrate(pipeline.config());
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE)
+                    .configure(settings -> settings.section(
+                            "limits.all", Map.of("commands", List.of("*"), "max-running", 1, "rate", "5/s")));
+
+            runWorkload(stack, withPort(pipeline, port).start(PipelineStage.EXECUTOR));
+            assertNoSessionSettingsLeaked(pipeline.config());
         } finally {
             pooler.destroyForcibly();
         }

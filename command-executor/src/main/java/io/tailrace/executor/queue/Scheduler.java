@@ -1,0 +1,146 @@
+package io.tailrace.executor.queue;
+
+import io.tailrace.executor.queue.ReadyKeys.Kind;
+import io.tailrace.executor.queue.ReadyKeys.Turn;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which key runs next. It has neither threads nor a clock; {@link KeyedWorkerPool} carries out its decisions.
+ *
+ * <p>Transactional and external handlers have separate workers, so each kind has its own {@link ReadyKeys}. External
+ * handlers are never suspects, because their lease already counts a crash. Not thread-safe.
+ */
+final class Scheduler {
+
+    /** Rows that stay locked must not keep passing the others. */
+    private static final int BACKOFFS_THAT_KEEP_PLACE = 5;
+
+    private final Set<Scope> suspended = new HashSet<>();
+
+    /** Scopes that are suspended again once one of their rows has a turn. */
+    private final Set<Scope> allowedOne = new HashSet<>();
+
+    private final Predicate<String> isExternal;
+    private final ReadyKeys transactional;
+    private final ReadyKeys external;
+    private final CrashIsolation isolation;
+
+    /** @param isExternal tests whether a name has an external handler */
+    Scheduler(WorkerCounts workers, Predicate<String> isExternal) {
+        this.isExternal = isExternal;
+        this.transactional = new ReadyKeys(workers::forTransactional, suspended);
+        this.external = new ReadyKeys(workers::forExternal, suspended);
+        this.isolation = new CrashIsolation(workers.regular());
+    }
+
+    /** Lets a key with at least one row wait for its turn. */
+    void add(KeyQueue queue) {
+        add(queue, Kind.NORMAL, false);
+    }
+
+    /** Such a key has had its wait in the line, and may have a result to stamp. */
+    void addAfterBackoff(KeyQueue queue) {
+        add(queue, Kind.NORMAL, ++queue.first().backoffs <= BACKOFFS_THAT_KEEP_PLACE);
+    }
+
+    private void add(KeyQueue queue, Kind kind, boolean keepsPlace) {
+        ReadyKeys keys = keysOf(queue.flow().name());
+        boolean isSuspect = keys == transactional && isolation.suspects(queue);
+        keys.add(queue, isSuspect ? Kind.SUSPECT : queue.first().isFromLane() ? Kind.RETRY : kind, keepsPlace);
+    }
+
+    /** Starts the next turn; null if no key can have one now. That can change by the passing of time alone. */
+    @Nullable
+    Turn next(long now) {
+        Turn turn = transactional.next(now, line -> isolation.mayStart(line, now));
+        if (turn == null) {
+            turn = external.next(now, any -> true);
+        }
+        if (turn != null) {
+            isolation.onStarted(turn);
+            if (!allowedOne.isEmpty() && allowedOne.contains(turn.head().scope())) {
+                setSuspended(turn.head().scope(), true);
+            }
+        }
+        return turn;
+    }
+
+    /** @param isReady whether the key has a row that could run at once */
+    void finish(Turn turn, boolean isReady, long now) {
+        if (isolation.onFinished(turn)) {
+            transactional
+                    .remove(turn.line().id::equals, queue -> !isolation.suspects(queue))
+                    .forEach(this::add);
+        }
+        if (isReady) {
+            add(turn.queue(), turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL, !turn.head().finished);
+        }
+        keysOf(turn.line().id.flow().name()).finish(turn, now);
+    }
+
+    /** See {@link ReadyKeys#lend}. Only transactional handlers can share a transaction. */
+    void lend(int limit, Predicate<KeyQueue> borrower) {
+        transactional.lend(limit, borrower);
+    }
+
+    void remove(Predicate<KeyQueue> isRemoved) {
+        transactional.remove(any -> true, isRemoved);
+        external.remove(any -> true, isRemoved);
+    }
+
+    /** See {@link KeyedWorkerPool#allowOne}. */
+    void allowOne(Scope scope) {
+        if (suspended.contains(scope)) {
+            setSuspended(scope, false);
+            allowedOne.add(scope);
+        }
+    }
+
+    void setSuspended(Scope scope, boolean isSuspended) {
+        allowedOne.remove(scope);
+        if (isSuspended ? suspended.add(scope) : suspended.remove(scope)) {
+            keysOf(scope.name()).onSuspensionChanged(scope);
+        }
+    }
+
+    void beginIsolation(PartitionAssignment assignment) {
+        isolation.begin(assignment);
+    }
+
+    /** See {@link CrashIsolation#onArrival}. */
+    boolean beginsTimeLimit(RowTask arriving) {
+        return isolation.onArrival(arriving);
+    }
+
+    void endIsolation(PartitionAssignment assignment, Set<Flow> flows) {
+        List<KeyQueue> waiting = transactional.remove(
+                line -> line.kind() == Kind.SUSPECT && flows.contains(line.flow()),
+                queue -> queue.assignment() == assignment);
+        isolation.onTimeLimit(assignment, flows, waiting);
+        waiting.forEach(this::add);
+    }
+
+    void onRevoked(PartitionAssignment assignment) {
+        isolation.forget(assignment);
+    }
+
+    boolean hasWaiting() {
+        return transactional.hasWaiting() || external.hasWaiting();
+    }
+
+    int running() {
+        return transactional.running() + external.running();
+    }
+
+    int runningExternal() {
+        return external.running();
+    }
+
+    private ReadyKeys keysOf(String name) {
+        return isExternal.test(name) ? external : transactional;
+    }
+}
