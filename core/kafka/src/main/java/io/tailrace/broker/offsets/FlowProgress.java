@@ -5,9 +5,10 @@ import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.contract.record.Bytes;
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
 /**
  * An executor's progress by name and tenant, for a range with more unfinished keys than {@link OffsetMetadata} can list.
  *
@@ -54,7 +55,8 @@ public record FlowProgress(long from, long end, Map<Integer, Long> firstUnfinish
 
     Bytes encode() {
         ByteWriter out = new ByteWriter(BUCKETS).writeVarlong(end).writeVarlong(end - from);
-        new TreeMap<>(firstUnfinished).forEach((bucket, first) -> out.writeByte(bucket).writeVarlong(end - first));
+        new TreeMap<>(firstUnfinished)
+                .forEach((bucket, first) -> out.writeByte(bucket).writeVarlong(end - first));
         return out.toBytes();
     }
 

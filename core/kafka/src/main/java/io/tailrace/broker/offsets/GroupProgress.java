@@ -1,6 +1,5 @@
 package io.tailrace.broker.offsets;
 
-import org.apache.kafka.clients.admin.OffsetSpec;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
@@ -16,6 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;

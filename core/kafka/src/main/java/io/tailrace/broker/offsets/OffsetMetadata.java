@@ -1,6 +1,5 @@
 package io.tailrace.broker.offsets;
 
-import java.util.stream.Stream;
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.broker.store.UnusableStateException;
@@ -8,6 +7,7 @@ import io.tailrace.contract.record.Bytes;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * An executor's progress in a partition, stored as the metadata string of its committed offset.
@@ -134,7 +134,8 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
             return offsetOnly(offset);
         }
         try {
-            String[] parts = text.split(TOPIC_TAG, 2)[0].substring(OWNED.length()).split(BEYOND, 2);
+            String[] parts =
+                    text.split(TOPIC_TAG, 2)[0].substring(OWNED.length()).split(BEYOND, 2);
             ByteReader numbers = reader(parts[0]);
             long readUpTo = numbers.isAtEnd() ? offset : offset + numbers.readVarlong();
             List<Long> unfinished = new ArrayList<>();

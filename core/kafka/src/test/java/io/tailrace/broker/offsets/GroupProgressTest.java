@@ -96,7 +96,8 @@ class GroupProgressTest {
         topic.commit(topic.first, 5);
         GroupProgress behindBacklog = at(new OffsetMetadata(true, 1, 3, List.of(1L), new FlowProgress(0, 5, Map.of())));
 
-        assertThat(at(new OffsetMetadata(true, 1, 3, List.of(1L))).hasUnlistedRows(topic.admin)).isFalse();
+        assertThat(at(new OffsetMetadata(true, 1, 3, List.of(1L))).hasUnlistedRows(topic.admin))
+                .isFalse();
         assertThat(behindBacklog.hasUnlistedRows(topic.admin)).isTrue();
         topic.deleteBefore(topic.first, 5);
         assertThat(behindBacklog.hasUnlistedRows(topic.admin)).isFalse();
