@@ -29,9 +29,13 @@ public final class Noise {
     private static final Duration POST_TIMEOUT = Duration.ofSeconds(10);
 
     private final CountDownLatch ended = new CountDownLatch(1);
-    private final HttpClient client =
-            HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
     private final URI receiver;
+
+    /** Created on first use, because Tailrace's webhooks must configure the JVM's first HTTP client. */
+    private static final class Http {
+        private static final HttpClient CLIENT =
+                HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
+    }
 
     Noise(int receiverPort) {
         this.receiver = URI.create("http://" + ServerAddresses.HOST + ":" + receiverPort + "/");
@@ -62,7 +66,7 @@ public final class Noise {
                 .POST(HttpRequest.BodyPublishers.ofByteArray(payload))
                 .build();
         try {
-            client.send(request, HttpResponse.BodyHandlers.discarding());
+            Http.CLIENT.send(request, HttpResponse.BodyHandlers.discarding());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
