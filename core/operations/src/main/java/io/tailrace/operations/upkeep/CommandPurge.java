@@ -1,16 +1,26 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.offsets.OffsetCheckpoint;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +39,9 @@ public final class CommandPurge {
 
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(20);
 
+    private static final int KAFKA_TIMEOUT_MS = 5_000;
+
+    private final TailraceConfig config;
     private final OperatorDatabase database;
     private final TableNames tables;
     private final EngineProgress engine;
@@ -36,6 +49,7 @@ public final class CommandPurge {
 
     /** @param config restricted to one source */
     public CommandPurge(TailraceConfig config) {
+        this.config = config;
         this.database = new OperatorDatabase(config.source());
         this.tables = config.source().tables();
         this.engine = new EngineProgress(config);
@@ -49,7 +63,8 @@ public final class CommandPurge {
      * @param age the minimum time since the command finished; at least {@link #MIN_AGE}
      * @param dryRun whether to count only
      * @return the number of rows; empty if nothing was deleted because the engine did not confirm the WAL in time
-     * @throws OperationFailedException if the database is unreachable or the wait for the lock times out
+     * @throws OperationFailedException if the database is unreachable, the wait for the lock times out, or the executors
+     *     still need finished rows
      */
     public Optional<Long> purge(Optional<String> name, Duration age, boolean dryRun) {
         return purge(name, age, dryRun, LOCK_TIMEOUT);
@@ -59,6 +74,9 @@ public final class CommandPurge {
         if (age.compareTo(MIN_AGE) < 0) {
             throw new IllegalArgumentException(
                     "the age of the commands to purge must be %s or more, is %s".formatted(MIN_AGE, age));
+        }
+        if (!dryRun) {
+            refuseIfExecutorsNeedRows();
         }
         StopSignal stop = new StopSignal();
         RowPurger rows = RowPurger.ofCommands(tables, name.map(CommandAdmin::likePattern));
@@ -81,5 +99,23 @@ public final class CommandPurge {
             LOG.warn("Purged finished commands: rows={}", deleted);
             return Optional.of(deleted);
         });
+    }
+
+    /** The purge also serves operators who have access only to the database. */
+    private void refuseIfExecutorsNeedRows() {
+        Map<String, Object> settings = new HashMap<>(ClientSettings.admin(config.kafka()));
+        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, KAFKA_TIMEOUT_MS);
+        settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, KAFKA_TIMEOUT_MS);
+        String group = config.namespace()
+                .executorGroup(Topics.COMMANDS, config.source().name());
+        try (Admin admin = KafkaClients.admin(settings)) {
+            RereadRows.whyKept(new OffsetCheckpoint(config, group), admin).ifPresent(why -> {
+                throw new OperationFailedException("finished commands are not deleted " + why);
+            });
+        } catch (KafkaException | StartRefused error) {
+            LOG.warn(
+                    "Cannot ask Kafka whether executors still need finished commands; purging anyway: {}",
+                    error.toString());
+        }
     }
 }

@@ -2,8 +2,6 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.CheckpointWriter;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
@@ -215,26 +213,13 @@ final class RetentionJob {
         return config.source().name();
     }
 
-    /** An executor that reads a record again recognizes it by its finished row. */
     private boolean executorsNeedFinishedRows() {
         try (Admin admin = KafkaClients.admin(config.kafka())) {
-            for (OffsetCheckpoint checkpoint : CheckpointWriter.executorCheckpoints(config)) {
-                if (checkpoint.needsFinishedRows(admin)) {
-                    LOG.warn(
-                            "Finished rows are not deleted until consumer group {} has caught up:"
-                                    + " its offsets expired, so it needs them to recognize work already done",
-                            checkpoint.group());
-                    return true;
-                }
-                if (GroupProgress.read(admin, checkpoint.group()).hasUnlistedRows(admin)) {
-                    LOG.warn(
-                            "Finished rows are not deleted until consumer group {} has worked off its backlog:"
-                                    + " after a restart it would need them to recognize work already done",
-                            checkpoint.group());
-                    return true;
-                }
-            }
-            return false;
+            Optional<String> why = CheckpointWriter.executorCheckpoints(config).stream()
+                    .flatMap(checkpoint -> RereadRows.whyKept(checkpoint, admin).stream())
+                    .findFirst();
+            why.ifPresent(reason -> LOG.warn("Finished rows are not deleted {}", reason));
+            return why.isPresent();
         }
     }
 }
