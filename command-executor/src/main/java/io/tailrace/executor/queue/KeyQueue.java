@@ -35,6 +35,10 @@ public final class KeyQueue {
         return tasks.isEmpty();
     }
 
+    int size() {
+        return tasks.size();
+    }
+
     RowTask first() {
         return tasks.getFirst();
     }

@@ -103,13 +103,15 @@ public final class KeyedWorkerPool implements AutoCloseable {
             return;
         }
         Set<Flow> suspected = new HashSet<>();
+        List<KeyQueue> newKeys = new ArrayList<>();
         for (QueuedRecord record : records) {
             RowTask task = new RowTask(record, assignment, this);
             if (scheduler.beginsTimeLimit(task)) {
                 suspected.add(task.flow());
             }
-            put(task, KeyQueue::putLast);
+            put(task, KeyQueue::putLast, newKeys::add);
         }
+        newKeys.forEach(scheduler::addNew);
         if (!suspected.isEmpty()) {
             later(isolationTimeout, () -> scheduler.endIsolation(assignment, suspected));
         }
@@ -119,18 +121,18 @@ public final class KeyedWorkerPool implements AutoCloseable {
     synchronized void resubmit(RowTask task) {
         if (isActive(task.assignment())) {
             // Use a new task: the old one may not have been removed from the queue yet.
-            put(task.copy(), KeyQueue::putFirst);
+            put(task.copy(), KeyQueue::putFirst, scheduler::add);
             dispatch();
         }
     }
 
-    private void put(RowTask task, BiConsumer<KeyQueue, RowTask> position) {
+    private void put(RowTask task, BiConsumer<KeyQueue, RowTask> position, Consumer<KeyQueue> onNewKey) {
         KeyQueue queue = queues.computeIfAbsent(
                 new KeyQueue.Id(task.assignment(), task.queueKey()), id -> new KeyQueue(id, this));
         boolean isNew = queue.isEmpty();
         position.accept(queue, task);
         if (isNew) {
-            scheduler.add(queue);
+            onNewKey.accept(queue);
         }
     }
 

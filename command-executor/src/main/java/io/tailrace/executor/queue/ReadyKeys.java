@@ -31,6 +31,8 @@ final class ReadyKeys {
         NORMAL,
         /** The key's previous run was slow. */
         SLOW,
+        /** The key has arrived with many rows, as slow keys do, and has not run yet. */
+        BURST,
         /** The key's head has waited in the router, and should not wait for its flow's whole backlog too. */
         RETRY,
         /** The key's head may have crashed the partition's previous owner. */
@@ -112,12 +114,22 @@ final class ReadyKeys {
                 continue;
             }
             for (Line line : name.waiting) {
-                if ((room == Room.ANY || line.running() == 0) && mayStart.test(line)) {
+                if ((room == Room.ANY || isIdle(line)) && mayStart.test(line)) {
                     return start(line, now);
                 }
             }
         }
         return null;
+    }
+
+    /** Keys that are slow and keys that may be so share one spare worker, which leaves another for their flow. */
+    private boolean isIdle(Line line) {
+        Line twin = switch (line.id.kind()) {
+            case SLOW -> lines.get(new LineId(line.id.flow(), Kind.BURST));
+            case BURST -> lines.get(new LineId(line.id.flow(), Kind.SLOW));
+            case NORMAL, RETRY, SUSPECT -> null;
+        };
+        return line.running() == 0 && (twin == null || twin.running() == 0);
     }
 
     private Turn start(Line line, long now) {

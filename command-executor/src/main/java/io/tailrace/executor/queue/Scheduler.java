@@ -19,6 +19,8 @@ final class Scheduler {
     /** Rows that stay locked must not keep passing the others. */
     private static final int BACKOFFS_THAT_KEEP_PLACE = 5;
 
+    private static final int ROWS_OF_BURST = 10;
+
     private final Set<Scope> suspended = new HashSet<>();
 
     /** Scopes that are suspended again once one of their rows has a turn. */
@@ -35,6 +37,11 @@ final class Scheduler {
         this.transactional = new ReadyKeys(workers::forTransactional, suspended);
         this.external = new ReadyKeys(workers::forExternal, suspended);
         this.isolation = new CrashIsolation(workers.regular());
+    }
+
+    /** Like {@link #add}, for a key that has not run yet. */
+    void addNew(KeyQueue queue) {
+        add(queue, queue.size() >= ROWS_OF_BURST ? Kind.BURST : Kind.NORMAL, false);
     }
 
     /** Lets a key with at least one row wait for its turn. */

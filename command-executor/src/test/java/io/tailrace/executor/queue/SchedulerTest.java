@@ -58,11 +58,30 @@ class SchedulerTest {
 
     @Test
     void slowKeysDoNotHoldUpTheirOwnFlow() {
-        workers.add(INNOCENT, 30, 50, 1000);
-        // A key is known to be slow only after its first row.
+        workers.add(INNOCENT, 30, 9, 1000);
+        // A key with few rows is known to be slow only after its first.
         workers.run(10_000);
 
         assertThat(workers.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
+    }
+
+    @Test
+    void newSlowKeysWithManyRowsLeaveSpareWorkerWhileAnotherNameHangs() {
+        workers.add(NOISY, 100, 1, HANGS);
+        workers.run(1);
+        workers.add(INNOCENT, 30, 50, 1000);
+
+        assertThat(workers.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
+    }
+
+    @Test
+    void quickKeyWithManyRowsDoesNotWaitForAllSlowKeys() {
+        workers.add(INNOCENT, 80, 9, 1000);
+        workers.run(25_000);
+        List<Row> quick = workers.add(INNOCENT, 1, 50, 1);
+        workers.run(1200);
+
+        assertThat(quick).allMatch(Row::hasStarted);
     }
 
     @Test

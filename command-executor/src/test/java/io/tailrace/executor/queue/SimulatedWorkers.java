@@ -98,7 +98,7 @@ final class SimulatedWorkers implements AutoCloseable {
                 scheduler.beginsTimeLimit(task);
                 queue.putLast(task);
             }
-            scheduler.add(queue);
+            scheduler.addNew(queue);
         }
         return added;
     }
