@@ -143,6 +143,51 @@ class LimitedRunsTest {
         }
     }
 
+    @Test
+    void keepsItsSessionWhileStalledCommitHasTheLock(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack);
+                Connection stalled = stack.connect()) {
+            Sql.run(stalled, "SELECT pg_advisory_lock(tailrace.lock_key('tailrace', 'permits-commands', 'tailrace'))");
+            shop.executor(
+                    shop.config.limiting(List.of(running("one", 1, "*"))),
+                    new SimpleMeterRegistry(),
+                    EffectHandlers.succeeding("ship"));
+            String waiting =
+                    "SELECT query_start::text FROM pg_stat_activity WHERE pg_backend_pid() = ANY (pg_blocking_pids(pid))";
+            Set<String> calls = ConcurrentHashMap.newKeySet();
+            shop.awaitUntil(
+                    () -> calls.addAll(Sql.list(stalled, waiting, row -> row.getString(1))) && calls.size() > 1);
+            Sql.run(stalled, "SELECT pg_advisory_unlock_all()");
+
+            shop.awaitStatus(shop.sendDue("ship", null), "COMPLETED");
+            assertThat(shop.count("SELECT generation FROM tailrace.limit_executor"))
+                    .isOne();
+        }
+    }
+
+    @Test
+    void cancelledRowLeavesItsLaneWithoutPermit(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            SimpleMeterRegistry meters = new SimpleMeterRegistry();
+            UUID woken = shop.insert("ship", "a");
+            UUID cancelled = shop.insert("ship", "b");
+            stack.execute(
+                    "UPDATE tailrace.internal_command SET tenant_id = NULL, turn = 1, place = 1::bigint << 48, not_before = now()",
+                    "SELECT tailrace.spend_permits('commands', 'daily/rate', 86400000, 1)",
+                    "SELECT tailrace.cancel_command('%s')".formatted(cancelled));
+            shop.executor(
+                    shop.config.limiting(List.of(rate("daily", 1, Duration.ofDays(1), "*"))),
+                    meters,
+                    EffectHandlers.succeeding("ship"));
+            shop.redeliver(woken, "ship", "a", 1, "1:0");
+            shop.awaitMeter(meters, "tailrace.executor.limited", "action", "waited", 1);
+            shop.redeliver(cancelled, "ship", "b", 1, "1:0");
+
+            assertThat(shop.repliesTo(cancelled, 1).get(0)).containsEntry("tailrace-kind", "done");
+            assertThat(shop.row(woken)).containsEntry("status", "PENDING").containsEntry("attempts", "0");
+        }
+    }
+
     private Result run(RowContext command) throws InterruptedException {
         List<String> counted = List.of("all", String.valueOf(command.origin().tenantId()));
         counted.forEach(each -> mostRunning.merge(each, runningNow.merge(each, 1, Integer::sum), Math::max));

@@ -28,7 +28,7 @@ public final class PermitTable {
 
     private static final List<String> FUNCTIONS = List.of(
             "sync_permits(text,uuid,bigint,jsonb)",
-            "confirm_limit(text,text,text[],text,integer)",
+            "confirm_limit(text,text,text[],text,integer,boolean,integer,bigint)",
             "park_flow(text,text,text,text)",
             "wake_limited(text)");
 
@@ -140,12 +140,15 @@ public final class PermitTable {
     public void confirm(Connection connection, LimitConfig limit, int minWindow) throws SQLException {
         Sql.run(
                 connection,
-                select + "confirm_limit(?,?,?,?,?)",
+                select + "confirm_limit(?,?,?,?,?,?,?,?)",
                 channel,
                 limit.name(),
                 connection.createArrayOf("text", limit.names().toArray()),
                 limit.describe(),
-                minWindow);
+                minWindow,
+                limit.perTenant(),
+                limit.rate().map(LimitConfig.Rate::count).orElse(0),
+                limit.rate().map(rate -> rate.period().toMillis()).orElse(0L));
     }
 
     /**

@@ -49,6 +49,7 @@ final class Bucket {
     private @Nullable Ask stored;
 
     private boolean isExhausted;
+    private boolean wasAsked;
     private long askedAt;
     private long changedAt;
 
@@ -132,7 +133,16 @@ final class Bucket {
         return blocked > 0 || now - shortUntil < 0;
     }
 
-    boolean hasLastingShortage(long now) {
+    boolean isOutOfStock(long now) {
+        return isExhausted && hasLastingShortage(now);
+    }
+
+    /** For a waiter that had waited in vain before. If the next answer brings nothing, the shortage has lasted. */
+    void continueShortage(long now) {
+        shortSince = now - SHORTAGE_NANOS;
+    }
+
+    private boolean hasLastingShortage(long now) {
         return isShort(now) && now - shortSince >= SHORTAGE_NANOS;
     }
 
@@ -187,6 +197,10 @@ final class Bucket {
                 && now - askedAt >= Math.min(MAX_POLL_NANOS, (now - changedAt) / 25);
     }
 
+    boolean wasAsked() {
+        return wasAsked;
+    }
+
     long askedAt() {
         return askedAt;
     }
@@ -194,6 +208,7 @@ final class Bucket {
     Ask ask(long now) {
         allowed = Math.min(allowed, want());
         stored = null;
+        wasAsked = true;
         askedAt = now;
         return state(now);
     }

@@ -7,12 +7,14 @@ import io.tailrace.executor.limit.LimitRules.BucketId;
 import io.tailrace.executor.queue.Scope;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -21,7 +23,10 @@ import java.util.function.Predicate;
  * nor a database; {@link PermitKeeper} carries its asks there.
  *
  * <p>A row takes a permit of all its buckets or of none. If it is refused, its scope waits in one line with the others,
- * and a permit that becomes free goes to the oldest that can use it. Thread-safe.
+ * and a permit that becomes free goes to the oldest that can use it.
+ *
+ * <p>While all workers are busy, a row may get no turn before its place or its offer lapses. Keeping the permit for it
+ * would stop other executors. Instead its next worker waits briefly for the database's answer. Thread-safe.
  */
 final class Limiter {
 
@@ -33,6 +38,9 @@ final class Limiter {
 
     /** How long a scope that is not suspended keeps its place, or its offer, without asking. */
     private static final long GRACE_NANOS = Duration.ofMillis(250).toNanos();
+
+    /** A lapsed waiter is remembered this long. Its scope never asks again if its rows were parked or revoked. */
+    private static final long LAPSED_NANOS = Duration.ofHours(1).toNanos();
 
     /** Bounds the time for which one sync keeps the other executors waiting. */
     static final int MAX_ASKS = 200;
@@ -55,13 +63,19 @@ final class Limiter {
     /** One call of the database. */
     record Sync(List<Ask> asks, long sentAtNanos) {}
 
+    /** A waiter has lost its place, because it did not ask again in time. */
+    private record Lapse(long atNanos, boolean hadOffer) {}
+
     final LimitRules rules;
     private final Effects effects;
     private final LongSupplier nanoTime;
     private final Map<String, Bucket> buckets = new LinkedHashMap<>();
 
     /** Oldest first. */
-    private final Map<Scope.OfOrigin, Waiter> waiters = new LinkedHashMap<>();
+    private final Map<Scope, Waiter> waiters = new LinkedHashMap<>();
+
+    /** Oldest first. */
+    private final Map<Scope, Lapse> lapses = new LinkedHashMap<>();
 
     private Set<String> contested = Set.of();
 
@@ -76,8 +90,39 @@ final class Limiter {
         this.nanoTime = nanoTime;
     }
 
-    /** Decides on the next row of a scope whose name is limited. */
-    synchronized Admission admit(Scope.OfOrigin scope, boolean mayPark) {
+    /** Decides on the next row of a scope whose name is limited. After a lapse, that can take up to a second. */
+    synchronized Admission admit(Scope scope, boolean mayPark) {
+        Lapse lapse = lapses.remove(scope);
+        Admission admission = decide(scope, mayPark);
+        if (lapse == null || !(admission instanceof Admission.Wait) || !(lapse.hadOffer() || mayPark)) {
+            return admission;
+        }
+        Waiter waiter = Objects.requireNonNull(waiters.get(scope));
+        if (!lapse.hadOffer()) {
+            waiter.blocker().continueShortage(nanoTime.getAsLong());
+        }
+        awaitOfferOrShortage(waiter);
+        return decide(scope, mayPark);
+    }
+
+    /** Releases the lock meanwhile. Does not wait for a database that has stopped answering. */
+    private void awaitOfferOrShortage(Waiter waiter) {
+        long now = checkTerm();
+        long end = now + TERM_NANOS;
+        try {
+            while (waiter.offer == null
+                    && !waiter.blocker().isOutOfStock(now)
+                    && termEnd.isPresent()
+                    && end - now > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, end - now);
+                now = checkTerm();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private Admission decide(Scope scope, boolean mayPark) {
         long now = checkTerm();
         Waiter waiter = waiters.get(scope);
         if (waiter == null) {
@@ -98,7 +143,7 @@ final class Limiter {
             return admitted(scope, offer);
         }
         Bucket blocker = waiter.blocker();
-        if (mayPark && blocker.isExhausted() && blocker.hasLastingShortage(now)) {
+        if (mayPark && blocker.isOutOfStock(now)) {
             waiter.expiresAt = now + GRACE_NANOS;
             effects.resume(scope);
             return new Admission.Park(blocker.id.bound().limit());
@@ -194,39 +239,53 @@ final class Limiter {
                 effects.allowOne(scope);
             }
         });
+        notifyAll();
     }
 
     /** Returns what to ask the database now. The previous sync must have been answered or have failed. */
     synchronized Sync nextSync() {
         long now = checkTerm();
-        dropWaiters(waiter -> now - waiter.expiresAt > 0);
+        dropWaiters(waiter -> now - waiter.expiresAt > 0, now);
+        forgetOldLapses(now);
         deal();
         buckets.values().removeIf(Bucket::isUnused);
         List<Bucket> due = buckets.values().stream()
                 .filter(bucket -> bucket.isDueToAsk(contested.contains(bucket.id.text()), now))
                 .sorted(Comparator.comparing(
                                 (Bucket bucket) -> bucket.id.bound().limit().perTenant())
+                        .thenComparing(Bucket::wasAsked)
                         .thenComparingLong(bucket -> bucket.askedAt() - now))
                 .limit(MAX_ASKS)
                 .toList();
         return new Sync(due.stream().map(bucket -> bucket.ask(now)).toList(), now);
     }
 
-    /** Returns the asks that give everything back, once the workers have stopped. */
-    synchronized Sync lastSync() {
-        dropWaiters(any -> true);
+    /** Returns the asks that give everything back, once the workers have stopped. They may need several syncs. */
+    synchronized List<Ask> lastAsks() {
+        long now = checkTerm();
+        dropWaiters(any -> true, now);
         buckets.values().forEach(Bucket::giveUpSpares);
-        return nextSync();
+        return buckets.values().stream().map(bucket -> bucket.ask(now)).toList();
     }
 
-    private void dropWaiters(Predicate<Waiter> isGone) {
-        for (Waiter waiter : waiters.values()) {
-            Permit offer = waiter.offer;
-            if (offer != null && isGone.test(waiter)) {
-                giveBack(offer);
+    private void dropWaiters(Predicate<Waiter> isGone, long now) {
+        waiters.forEach((scope, waiter) -> {
+            if (isGone.test(waiter)) {
+                Permit offer = waiter.offer;
+                lapses.put(scope, new Lapse(now, offer != null));
+                if (offer != null) {
+                    giveBack(offer);
+                }
             }
-        }
+        });
         waiters.values().removeIf(isGone);
+    }
+
+    private void forgetOldLapses(long now) {
+        Iterator<Lapse> oldest = lapses.values().iterator();
+        while (oldest.hasNext() && now - oldest.next().atNanos() > LAPSED_NANOS) {
+            oldest.remove();
+        }
     }
 
     synchronized void onAnswer(Sync sync, Answer answer) {

@@ -121,8 +121,15 @@ public final class Limits implements AutoCloseable {
             return new Permit(limiter);
         }
         Duration patience = task.isFromLane() ? PARK_FROM_LANE_AFTER : PARK_AFTER;
-        return limiter.admit(
+        Admission admission = limiter.admit(
                 task.scope(), task.mayBeParked() && task.timeInQueue().compareTo(patience) >= 0);
+        if (admission instanceof Permit || !task.isFromLane() || task.wasRefused()) {
+            return admission;
+        }
+        task.markRefused();
+        // A lane also dispatches a cancelled row, which blocks its key until a claim finds that out.
+        // The empty permit allows that claim, but no run.
+        return admission instanceof Admission.Wait ? new Permit(limiter) : admission;
     }
 
     /** Returns an empty permit for a row whose handler will not run. The next row of its scope gets its turn to ask. */

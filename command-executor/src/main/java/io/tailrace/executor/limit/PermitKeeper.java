@@ -11,6 +11,7 @@ import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +42,7 @@ final class PermitKeeper {
     private static final Duration IDLE_PAUSE = Duration.ofMillis(500);
     private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
     private static final int FAILURES_TO_REPORT = 10;
+    private static final String LOCK_TIMEOUT = "55P03";
 
     private final UUID executor = UUID.randomUUID();
     private final Sessions sessions;
@@ -71,7 +73,10 @@ final class PermitKeeper {
         try {
             sync(connect());
         } catch (SQLException error) {
-            disconnect();
+            // After a lock timeout the call is rolled back, and the session still shows that this executor is alive.
+            if (!LOCK_TIMEOUT.equals(error.getSQLState())) {
+                disconnect();
+            }
             onFailure(error);
             stop.sleep(HEARTBEAT);
             return Duration.ZERO;
@@ -127,7 +132,14 @@ final class PermitKeeper {
         Connection connection = session;
         try {
             if (connection != null) {
-                table.sync(connection, executor, generation, limiter.lastSync().asks());
+                List<PermitTable.Ask> asks = limiter.lastAsks();
+                for (int from = 0; from < asks.size(); from += Limiter.MAX_ASKS) {
+                    table.sync(
+                            connection,
+                            executor,
+                            generation,
+                            asks.subList(from, Math.min(asks.size(), from + Limiter.MAX_ASKS)));
+                }
             }
         } catch (SQLException error) {
             LOG.debug("Failed to return the permits of the limits; other executors will reclaim them", error);

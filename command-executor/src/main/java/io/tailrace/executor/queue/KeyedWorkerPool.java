@@ -177,12 +177,15 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     /**
-     * Starts no row of the scope until the time has passed or it is {@linkplain #resume(Scope) resumed}. Replaces an
-     * earlier suspension. A key whose worker returns without a delay, and with its head unfinished, keeps its place.
+     * Starts no row of the scope until the time has passed or it is {@linkplain #resume(Scope) resumed}. Does not prolong
+     * an earlier suspension. A key whose worker returns without a delay, and with its head unfinished, keeps its place.
+     * For rows from a lane, see {@link RowTask#wasRefused}.
      */
     public synchronized void suspend(Scope scope, Duration time) {
         scheduler.setSuspended(scope, true);
-        cancel(suspensions.put(scope, timer.schedule(() -> resume(scope), time.toNanos(), TimeUnit.NANOSECONDS)));
+        if (!suspensions.containsKey(scope)) {
+            suspensions.put(scope, timer.schedule(() -> resume(scope), time.toNanos(), TimeUnit.NANOSECONDS));
+        }
     }
 
     /** Gives one row of a suspended {@linkplain RowTask#scope scope} a turn. The suspension then goes on. */

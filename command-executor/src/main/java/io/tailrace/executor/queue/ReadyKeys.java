@@ -33,6 +33,8 @@ final class ReadyKeys {
         SLOW,
         /** The key's head has waited in the router, and should not wait for its flow's whole backlog too. */
         RETRY,
+        /** The same, after a limit has refused it. Until then no suspension stops it, because it may have been cancelled. */
+        REFUSED_RETRY,
         /** The key's head may have crashed the partition's previous owner. */
         SUSPECT
     }
@@ -167,18 +169,9 @@ final class ReadyKeys {
     }
 
     void onSuspensionChanged(Scope scope) {
-        if (scope instanceof Scope.OfFlow one) {
-            updateLines(one.flow());
-        } else if (scope instanceof Scope.OfOrigin one) {
-            updateLines(one.flow());
-        } else {
-            Optional.ofNullable(names.get(scope.name())).ifPresent(name -> update(scope.name(), name));
-        }
-    }
 
-    private void updateLines(Flow flow) {
         for (Kind kind : Kind.values()) {
-            Optional.ofNullable(lines.get(new LineId(flow, kind))).ifPresent(this::update);
+            Optional.ofNullable(lines.get(new LineId(scope.flow(), kind))).ifPresent(this::update);
         }
     }
 
@@ -192,27 +185,20 @@ final class ReadyKeys {
     }
 
     private void update(Line line) {
-        Flow flow = line.id.flow();
-        line.name.waiting.setWaiting(
-                line,
-                !line.keys.isEmpty()
-                        && !isSuspended(new Scope.OfFlow(flow))
-                        && !isSuspended(new Scope.OfOrigin(flow, line.nextRow().isFromLane())));
+        line.name.waiting.setWaiting(line, !line.keys.isEmpty() && !isSuspended(line));
         if (line.keys.isEmpty() && line.running() == 0) {
             lines.remove(line.id);
             line.name.lines--;
         }
-        update(flow.name(), line.name);
-    }
-
-    private void update(String text, Name name) {
-        waiting.setWaiting(name, !name.waiting.isEmpty() && !isSuspended(new Scope.OfName(text)));
-        if (name.lines == 0) {
-            names.remove(text);
+        waiting.setWaiting(line.name, !line.name.waiting.isEmpty());
+        if (line.name.lines == 0) {
+            names.remove(line.id.flow().name());
         }
     }
 
-    private boolean isSuspended(Scope scope) {
-        return !suspended.isEmpty() && suspended.contains(scope);
+    private boolean isSuspended(Line line) {
+        return !suspended.isEmpty()
+                && line.id.kind() != Kind.RETRY
+                && suspended.contains(new Scope(line.id.flow(), line.nextRow().isFromLane()));
     }
 }

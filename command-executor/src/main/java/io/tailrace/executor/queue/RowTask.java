@@ -23,6 +23,7 @@ public final class RowTask {
 
     private @Nullable Object attachment;
     private boolean alone;
+    private boolean wasRefused;
     private boolean mayBeParked = true;
     boolean suspect;
     boolean ranAsSuspect;
@@ -67,12 +68,21 @@ public final class RowTask {
     }
 
     /** The rows that wait with this one if a limit refuses it. */
-    public Scope.OfOrigin scope() {
-        return new Scope.OfOrigin(flow, isFromLane());
+    public Scope scope() {
+        return new Scope(flow, isFromLane());
     }
 
     public Duration timeInQueue() {
         return Duration.ofNanos(System.nanoTime() - queuedAtNanos);
+    }
+
+    /** Whether a limit has refused this row from a lane. Until then it has turns although its scope is suspended. */
+    public boolean wasRefused() {
+        return wasRefused;
+    }
+
+    public void markRefused() {
+        wasRefused = true;
     }
 
     public boolean mayBeParked() {

@@ -50,7 +50,8 @@ final class Scheduler {
     private void add(KeyQueue queue, Kind kind, boolean keepsPlace) {
         ReadyKeys keys = keysOf(queue.flow().name());
         boolean isSuspect = keys == transactional && isolation.suspects(queue);
-        keys.add(queue, isSuspect ? Kind.SUSPECT : queue.first().isFromLane() ? Kind.RETRY : kind, keepsPlace);
+        Kind ofRetry = queue.first().wasRefused() ? Kind.REFUSED_RETRY : Kind.RETRY;
+        keys.add(queue, isSuspect ? Kind.SUSPECT : queue.first().isFromLane() ? ofRetry : kind, keepsPlace);
     }
 
     /** Starts the next turn; null if no key can have one now. That can change by the passing of time alone. */
@@ -77,7 +78,9 @@ final class Scheduler {
                     .forEach(this::add);
         }
         if (isReady) {
-            add(turn.queue(), turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL, !turn.head().finished);
+            boolean joinsRefused =
+                    turn.line().id.kind() == Kind.RETRY && turn.head().wasRefused();
+            add(turn.queue(), turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL, !turn.head().finished && !joinsRefused);
         }
         keysOf(turn.line().id.flow().name()).finish(turn, now);
     }
@@ -103,7 +106,7 @@ final class Scheduler {
     void setSuspended(Scope scope, boolean isSuspended) {
         allowedOne.remove(scope);
         if (isSuspended ? suspended.add(scope) : suspended.remove(scope)) {
-            keysOf(scope.name()).onSuspensionChanged(scope);
+            keysOf(scope.flow().name()).onSuspensionChanged(scope);
         }
     }
 

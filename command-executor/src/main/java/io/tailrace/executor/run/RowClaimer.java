@@ -114,7 +114,7 @@ final class RowClaimer {
             Connection connection, RowTask task, Flow ofRow, RowDecision.RunHandler run, Admission admission)
             throws SQLException {
         if (!(admission instanceof Admission.Park refusal) || !ofRow.equals(task.flow())) {
-            // The limits were asked about the record's name and tenant, which are not the row's.
+            // The limits allowed only a claim, or the record has another name or tenant than its row.
             task.correctFlow(ofRow);
         } else if (run.probe()) {
             // The circuit breaker waits for this very row.

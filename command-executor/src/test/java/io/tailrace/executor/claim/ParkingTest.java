@@ -12,6 +12,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.Test;
 class ParkingTest {
 
     private static final LimitConfig LIMIT = TestLimits.running("partner", 1, "call");
+    private static final LimitConfig DAILY = TestLimits.rate("partner", 10, Duration.ofDays(1), "ca*");
+    private static final String SPEND = "SELECT tailrace.spend_permits('commands', '%s', 86400000, %s)";
     private static final String AWAKE = " WHERE hold IS NULL AND status = 'PENDING'";
     private static final String COMPLETE = "UPDATE tailrace.internal_command SET status = 'COMPLETED'" + AWAKE;
 
@@ -47,7 +50,8 @@ class ParkingTest {
     @BeforeEach
     void reset() throws SQLException {
         stack.execute(
-                "DELETE FROM tailrace.internal_command; DELETE FROM tailrace.limit_backlog; DELETE FROM tailrace.limit_woken");
+                "DELETE FROM tailrace.internal_command; DELETE FROM tailrace.limit_backlog; DELETE FROM tailrace.limit_woken",
+                "DELETE FROM tailrace.limit_spent");
         table.confirm(connection, LIMIT, 2);
     }
 
@@ -88,6 +92,7 @@ class ParkingTest {
 
     @Test
     void limitPerTenantHasWindowForEach() throws SQLException {
+        table.confirm(connection, TestLimits.perTenant(LIMIT), 2);
         park(TestLimits.perTenant(LIMIT), "", 5);
         park(TestLimits.perTenant(LIMIT), "a/b ", 5);
 
@@ -110,6 +115,41 @@ class ParkingTest {
         stack.execute(dayPasses);
 
         assertThat(pauses.dispatchResumed(connection, 100)).isEqualTo(5);
+    }
+
+    @Test
+    void addingAndRemovingPerTenantReachesTheBacklog() throws SQLException {
+        park(LIMIT, "", 5);
+        park(LIMIT, "a b", 5);
+        table.confirm(connection, TestLimits.perTenant(LIMIT), 2);
+        assertThat(wake()).containsExactly("1", "2", "a b1", "a b2");
+
+        stack.execute(COMPLETE, "DELETE FROM tailrace.limit_woken");
+        table.confirm(connection, LIMIT, 2);
+        assertThat(wake()).containsExactly("3", "a b3");
+    }
+
+    @Test
+    void tenantThatHasSpentItsRateStaysParkedUntilStockIsNear() throws SQLException {
+        table.confirm(connection, TestLimits.perTenant(DAILY), 2);
+        park(TestLimits.perTenant(DAILY), "a", 5);
+        park(TestLimits.perTenant(DAILY), "b", 5);
+        stack.execute(SPEND.formatted("partner/rate/a", 10), SPEND.formatted("partner/rate/b", 9));
+        assertThat(wake()).containsExactly("b1", "b2");
+
+        stack.execute("UPDATE tailrace.limit_spent SET last_start = last_start - interval '23:59:56'");
+        assertThat(wake()).containsExactly("a1", "a2", "b1", "b2");
+    }
+
+    @Test
+    void nameThatLeavesSpentRateIsWoken() throws SQLException {
+        table.confirm(connection, DAILY, 2);
+        park(DAILY, "a", 5);
+        stack.execute(SPEND.formatted("partner/rate", 10));
+        assertThat(wake()).isEmpty();
+
+        table.confirm(connection, TestLimits.rate("partner", 10, Duration.ofDays(1), "mail"), 2);
+        assertThat(wake()).containsExactly("a1", "a2");
     }
 
     private void park(LimitConfig limit, String tenant, int rows) throws SQLException {

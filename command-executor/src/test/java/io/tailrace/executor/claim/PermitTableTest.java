@@ -104,10 +104,10 @@ class PermitTableTest {
     @Test
     void startsCountForOnePeriod() throws SQLException {
         grant(first, rate(0, 3));
-        stack.execute("UPDATE tailrace.limit_spent SET started_by = started_by - interval '50 minutes'");
+        stack.execute("UPDATE tailrace.limit_spent SET last_start = last_start - interval '50 minutes'");
         assertThat(grant(second, rate(5, 0))).isEqualTo(2);
 
-        stack.execute("UPDATE tailrace.limit_spent SET started_by = started_by - interval '11 minutes'");
+        stack.execute("UPDATE tailrace.limit_spent SET last_start = last_start - interval '11 minutes'");
         assertThat(grant(second, rate(5, 0))).isEqualTo(5);
     }
 
@@ -171,6 +171,25 @@ class PermitTableTest {
         assertThat(table.findProblem(presence)).isEmpty();
         assertThat(table.sync(presence, first, 1, List.of(rate(1, 1))).granted())
                 .containsValue(1);
+    }
+
+    @Test
+    void shorterPeriodCountsFromTheLastStart() throws SQLException {
+        grant(first, new Ask("l/rate", 5, Duration.ofDays(1), 0, 0, 0, 5, OptionalLong.empty(), false));
+        stack.execute("UPDATE tailrace.limit_spent SET last_start = last_start - interval '2 seconds'");
+
+        assertThat(grant(second, new Ask("l/rate", 5, Duration.ofSeconds(1), 0, 5, 5, 0, OptionalLong.empty(), false)))
+                .isEqualTo(5);
+    }
+
+    @Test
+    void confirmationDoesNotQueueBehindStalledCommit() throws SQLException {
+        presence.setAutoCommit(false);
+        Sql.run(presence, "INSERT INTO tailrace.limit_rule VALUES (?, 'l', '{}', '', 1, false, 0, 0)", channel);
+        Sql.run(presence, "SET LOCAL idle_in_transaction_session_timeout = '20s'");
+
+        assertThatThrownBy(() -> table.confirm(connection, TestLimits.running("l", 1, "mail"), 2))
+                .hasMessageContaining("lock timeout");
     }
 
     private int grantAfterTwoSeconds() throws SQLException {

@@ -4,6 +4,7 @@ import static io.tailrace.executor.limit.TestLimits.perTenant;
 import static io.tailrace.executor.limit.TestLimits.rate;
 import static io.tailrace.executor.limit.TestLimits.running;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.name.Topics;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -28,10 +30,11 @@ import org.junit.jupiter.api.Test;
 /** Tests one executor's decisions in simulated time. Unless a test says otherwise, it is granted all that it wants. */
 class LimiterTest {
 
-    private static final Scope.OfOrigin A = scope("a", null);
-    private static final Scope.OfOrigin B = scope("b", null);
-    private static final Scope.OfOrigin BOTH = scope("both", null);
+    private static final Scope A = scope("a", null);
+    private static final Scope B = scope("b", null);
+    private static final Scope BOTH = scope("both", null);
     private static final Duration HOUR = Duration.ofHours(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Set<Scope> suspended = new HashSet<>();
     private long millis;
@@ -76,12 +79,12 @@ class LimiterTest {
     @Test
     void rowUnderTwoBusyLimitsGetsItsTurn() {
         limiter = limiterOf(running("x", 1, "a", "both"), running("y", 1, "b", "both"));
-        Map<Scope.OfOrigin, Permit> runs = new HashMap<>(Map.of(A, obtain(A), B, obtain(B)));
+        Map<Scope, Permit> runs = new HashMap<>(Map.of(A, obtain(A), B, obtain(B)));
         for (int step = 0; step < 100 && !runs.containsKey(BOTH); step++) {
             if (step % 5 == 0) {
                 Optional.ofNullable(runs.remove(step % 10 == 0 ? A : B)).ifPresent(Permit::release);
             }
-            for (Scope.OfOrigin scope : List.of(A, B, BOTH)) {
+            for (Scope scope : List.of(A, B, BOTH)) {
                 if (limiter.admit(scope, false) instanceof Permit permit) {
                     runs.put(scope, permit);
                 }
@@ -180,7 +183,7 @@ class LimiterTest {
     @Test
     void manyTenantsAreAskedForInPartsAndForgotten() {
         limiter = limiterOf(perTenant(running("each", 1, "*")));
-        List<Scope.OfOrigin> tenants = IntStream.range(0, 500)
+        List<Scope> tenants = IntStream.range(0, 500)
                 .mapToObj(n -> scope("a", n + "\0" + "x".repeat(100)))
                 .toList();
         tenants.forEach(this::assertWaits);
@@ -195,19 +198,72 @@ class LimiterTest {
         assertThat(limiter.isIdle()).isTrue();
     }
 
-    private Permit obtain(Scope.OfOrigin scope) {
+    @Test
+    void rowThatMissedItsOfferKeepsNoPermitButRunsAtItsNextTurn() {
+        assertWaits(A);
+        pass(4000);
+        assertThat(limiter.isIdle()).isTrue();
+
+        CompletableFuture<Admission> turn = startTurn(A);
+        // Another busy executor has yet to return the permit.
+        millis += 100;
+        sync(ask -> 0);
+        pass(40);
+        assertThat(turn).succeedsWithin(TIMEOUT).isInstanceOf(Permit.class);
+    }
+
+    @Test
+    void rowWithRareTurnsIsParkedIfThereIsStillNoStock() {
+        assertWaits(A);
+        for (; millis < 4000; millis += 20) {
+            sync(ask -> 0);
+        }
+        assertThat(limiter.isIdle()).isTrue();
+
+        CompletableFuture<Admission> turn = startTurn(A);
+        sync(ask -> 0);
+        assertThat(turn).succeedsWithin(TIMEOUT).isInstanceOf(Admission.Park.class);
+    }
+
+    @Test
+    void newTenantIsAskedForBeforeThoseThatWait() {
+        limiter = limiterOf(perTenant(running("each", 1, "*")));
+        IntStream.range(0, Limiter.MAX_ASKS).forEach(n -> assertWaits(scope("a", "old" + n)));
+        sync(ask -> 0);
+        millis += 300;
+
+        assertThat(obtain(scope("a", "new")).start()).isTrue();
+    }
+
+    @Test
+    void stopReturnsThePermitsOfAllTenants() {
+        limiter = limiterOf(perTenant(running("each", 1, "*")));
+        IntStream.range(0, 500).forEach(n -> assertWaits(scope("a", "tenant" + n)));
+        pass(60);
+
+        assertThat(limiter.lastAsks()).hasSize(500).allMatch(ask -> ask.held() == 0 && ask.want() == 0);
+    }
+
+    /** Returns when the worker has a decision, or waits for one. */
+    private CompletableFuture<Admission> startTurn(Scope scope) {
+        CompletableFuture<Admission> turn = CompletableFuture.supplyAsync(() -> limiter.admit(scope, true));
+        await().atMost(TIMEOUT).until(() -> !limiter.isIdle());
+        return turn;
+    }
+
+    private Permit obtain(Scope scope) {
         assertWaits(scope);
         sync(Ask::want);
         return permit(scope);
     }
 
-    private Permit permit(Scope.OfOrigin scope) {
+    private Permit permit(Scope scope) {
         Admission admission = limiter.admit(scope, false);
         assertThat(admission).as("%s at %s ms", scope, millis).isInstanceOf(Permit.class);
         return (Permit) admission;
     }
 
-    private void assertWaits(Scope.OfOrigin scope) {
+    private void assertWaits(Scope scope) {
         assertThat(limiter.admit(scope, false)).isInstanceOf(Admission.Wait.class);
         assertThat(suspended).contains(scope);
     }
@@ -226,8 +282,8 @@ class LimiterTest {
         }
     }
 
-    private static Scope.OfOrigin scope(String name, @Nullable String tenant) {
-        return new Scope.OfOrigin(new Flow(name, tenant), false);
+    private static Scope scope(String name, @Nullable String tenant) {
+        return new Scope(new Flow(name, tenant), false);
     }
 
     private Limiter limiterOf(LimitConfig... limits) {

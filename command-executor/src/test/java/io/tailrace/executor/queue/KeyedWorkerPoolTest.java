@@ -62,7 +62,12 @@ class KeyedWorkerPoolTest {
                         return Duration.ZERO;
                     },
                     dropped -> {});
-            queues.suspend(new Scope.OfName("ship"), Duration.ofMillis(50));
+            Scope scope = new Scope(new Flow("ship", null), false);
+            // The lock keeps the first suspension from ending before the second, which must not prolong it.
+            synchronized (queues) {
+                queues.suspend(scope, Duration.ofMillis(50));
+                queues.suspend(scope, Duration.ofDays(1));
+            }
             queues.submit(partition, List.of(row(partition, 1)));
 
             assertThat(seen).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(Optional.empty());

@@ -67,7 +67,7 @@ class SchedulerTest {
 
     @Test
     void suspendedScopeGetsOneTurnAtATimeAndLeavesRowsFromLanesAlone() {
-        Scope fresh = new Scope.OfOrigin(NOISY, false);
+        Scope fresh = new Scope(NOISY, false);
         workers.scheduler.setSuspended(fresh, true);
         var waiting = workers.add(NOISY, 3, 1, 1);
         workers.fromLane = true;
@@ -136,17 +136,17 @@ class SchedulerTest {
 
     @Test
     void suspendedScopeWaitsWhileOthersRun() {
-        List<Row> ofName = workers.add(NOISY, 1, 1, 1);
-        List<Scope> scopes = List.of(new Scope.OfName("report"), new Scope.OfFlow(new Flow("ship", null)));
+        List<Row> noisy = workers.add(NOISY, 1, 1, 1);
+        List<Scope> scopes = List.of(new Scope(NOISY, false), new Scope(new Flow("ship", null), false));
         scopes.forEach(scope -> workers.scheduler.setSuspended(scope, true));
-        List<Row> ofFlow = workers.add(new Flow("ship", null), 1, 1, 1);
+        List<Row> withoutTenant = workers.add(new Flow("ship", null), 1, 1, 1);
 
         assertThat(workers.longestWaitOf(INNOCENT)).isZero();
-        assertThat(started(ofName) + started(ofFlow)).isZero();
+        assertThat(started(noisy) + started(withoutTenant)).isZero();
 
         scopes.forEach(scope -> workers.scheduler.setSuspended(scope, false));
         workers.run(1);
-        assertThat(started(ofName) + started(ofFlow)).isEqualTo(2);
+        assertThat(started(noisy) + started(withoutTenant)).isEqualTo(2);
     }
 
     @Test

@@ -1,15 +1,18 @@
--- Rows that wait long for a limit are parked: stamped like those of a paused name, with a hold that begins with 'limit '.
+-- Rows that wait long for a limit are parked: stamped like those of a paused name, with the hold 'limit <limit> <name>[ <tenant>]'.
 -- wake_held leaves a hold alone only while it has a backlog and a rule, so neither a race nor a removed limit strands a row.
--- Functions without SECURITY DEFINER are helpers of those with it, and use their search_path.
+-- Functions without SECURITY DEFINER are helpers of those with it, and use their search_path. sync_permits explains the lock timeouts.
 
 -- Records that an executor has this limit. It calls this every few seconds.
 CREATE OR REPLACE FUNCTION ${schema}.confirm_limit(
-    p_subscription text, p_name text, p_patterns text[], p_description text, p_min_window integer) RETURNS void
-    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    p_subscription text, p_name text, p_patterns text[], p_description text, p_min_window integer,
+    p_per_tenant boolean DEFAULT false, p_rate_count integer DEFAULT 0, p_period_ms bigint DEFAULT 0) RETURNS void
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '1s' AS $sql$
     SELECT set_config('idle_in_transaction_session_timeout', '2000', true);
-    INSERT INTO ${schema}.limit_rule VALUES (p_subscription, p_name, p_patterns, p_description, p_min_window)
+    INSERT INTO ${schema}.limit_rule
+        VALUES (p_subscription, p_name, p_patterns, p_description, p_min_window, p_per_tenant, p_rate_count, p_period_ms)
         ON CONFLICT (subscription, name) DO UPDATE SET patterns = excluded.patterns, description = excluded.description,
-            min_window = excluded.min_window, confirmed_at = excluded.confirmed_at, doubted_at = NULL;
+            min_window = excluded.min_window, per_tenant = excluded.per_tenant, rate_count = excluded.rate_count,
+            period_ms = excluded.period_ms, confirmed_at = excluded.confirmed_at, doubted_at = NULL;
 $sql$;
 
 -- Forgets the limits that no executor has any more. It takes two steps, so that a time without any executor does not count.
@@ -34,6 +37,17 @@ BEGIN
 END
 $sql$;
 
+-- Deletes the state of a subscription that no executor runs any more.
+CREATE OR REPLACE FUNCTION ${schema}.forget_limits(p_subscription text) RETURNS void
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    DELETE FROM ${schema}.limit_rule WHERE subscription = p_subscription;
+    DELETE FROM ${schema}.limit_executor WHERE subscription = p_subscription;
+    DELETE FROM ${schema}.limit_share WHERE subscription = p_subscription;
+    DELETE FROM ${schema}.limit_spent WHERE subscription = p_subscription;
+    DELETE FROM ${schema}.limit_backlog WHERE subscription = p_subscription;
+    DELETE FROM ${schema}.limit_woken WHERE subscription = p_subscription;
+$sql$;
+
 -- Whether wake_limited is responsible for the rows with this hold.
 CREATE OR REPLACE FUNCTION ${schema}.is_parked(p_subscription text, p_hold text) RETURNS boolean
     LANGUAGE plpgsql VOLATILE SET jit = off SET enable_seqscan = off AS $sql$
@@ -46,7 +60,7 @@ $sql$;
 
 -- Called in the transaction that stamps a row with the hold. p_tenant is null unless the limit is per tenant.
 CREATE OR REPLACE FUNCTION ${schema}.park_flow(p_subscription text, p_hold text, p_limit text, p_tenant text) RETURNS void
-    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '1s' AS $sql$
     INSERT INTO ${schema}.limit_backlog VALUES (p_subscription, p_hold, p_limit, concat_ws('/', p_limit, p_tenant)) ON CONFLICT DO NOTHING;
 $sql$;
 
@@ -103,6 +117,22 @@ BEGIN
 END
 $sql$;
 
+-- Whether the rate allows no row of a backlog to start in the next five seconds. False if the name has been taken out of the limit.
+CREATE OR REPLACE FUNCTION ${schema}.is_rate_spent(r ${schema}.limit_rule, b ${schema}.limit_backlog) RETURNS boolean
+    LANGUAGE plpgsql VOLATILE AS $sql$
+DECLARE
+    counted_from timestamptz := clock_timestamp() + interval '5 seconds' - r.period_ms * interval '1 millisecond';
+    rate_bucket text := r.name || '/rate' || substr(b.scope, length(r.name) + 1);
+    row_name text := split_part(b.hold, ' ', 3);
+BEGIN
+    RETURN r.rate_count <= (SELECT coalesce(sum(s.starts), 0) FROM ${schema}.limit_spent s
+            WHERE s.subscription = r.subscription AND s.bucket = rate_bucket AND s.last_start >= counted_from)
+        AND EXISTS (SELECT FROM unnest(r.patterns) AS p (pattern)
+            WHERE p.pattern = regexp_replace(row_name, '[.]v[1-9][0-9]*$', '')
+               OR row_name LIKE replace(replace(p.pattern, '_', '!_'), '*', '%') ESCAPE '!');
+END
+$sql$;
+
 -- How many rows of each hold to wake, the longest unserved hold first. A scope may have min_window woken rows, and one more for each
 -- that has just had its turn. So waking follows consumption, whatever slows that. The same rule gives each hold its part. A row that
 -- has waited ten seconds counts only against its own hold, because a second limit may stop that hold alone.
@@ -111,7 +141,7 @@ CREATE OR REPLACE FUNCTION ${schema}.plan_waking(p_subscription text) RETURNS TA
     WITH entry AS (
         SELECT b.hold, b.scope, b.woken_at, r.min_window, 0 AS for_hold, 0 AS for_scope
             FROM ${schema}.limit_backlog b JOIN ${schema}.limit_rule r ON r.subscription = b.subscription AND r.name = b.limit_name
-            WHERE b.subscription = p_subscription
+            WHERE b.subscription = p_subscription AND (r.rate_count = 0 OR NOT ${schema}.is_rate_spent(r, b))
         UNION ALL
         SELECT w.hold, w.scope, NULL, NULL, CASE WHEN w.left_at IS NULL THEN -1 ELSE 1 END,
                CASE WHEN w.left_at IS NOT NULL THEN 1 WHEN w.woken_at > clock_timestamp() - interval '10 seconds' THEN -1 ELSE 0 END
@@ -130,7 +160,8 @@ $sql$;
 -- Wakes parked rows as fast as executors run them, and deletes expired state. Each executor with limits calls it every second.
 -- Locks: advisory, one caller at a time; the rows. Locked rows are left to the next call. Index: (hold, place).
 CREATE OR REPLACE FUNCTION ${schema}.wake_limited(p_subscription text) RETURNS void
-    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off SET enable_seqscan = off AS $sql$
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off SET enable_seqscan = off
+    SET lock_timeout = '1s' AS $sql$
 DECLARE
     budget integer := 2000;
     planned record;
@@ -146,6 +177,12 @@ BEGIN
         WHEN 'commands' THEN (SELECT true FROM ${command} c WHERE c.hold = b.hold AND c.status = 'PENDING' ORDER BY c.place LIMIT 1)
         ELSE (SELECT true FROM ${schema}.delivery d
             WHERE d.subscription = p_subscription AND d.hold = b.hold AND d.status = 'PENDING' ORDER BY d.place LIMIT 1) END IS NULL;
+    -- "per: tenant" may have been added or removed since the rows were parked.
+    UPDATE ${schema}.limit_backlog b
+        SET scope = CASE WHEN r.per_tenant THEN concat(r.name, '/', substring(b.hold FROM '^limit [^ ]+ [^ ]+ (.*)$')) ELSE r.name END
+        FROM ${schema}.limit_rule r
+        WHERE b.subscription = p_subscription AND r.subscription = b.subscription AND r.name = b.limit_name
+          AND r.per_tenant = (b.scope = r.name);
     FOR planned IN SELECT p.* FROM ${schema}.plan_waking(p_subscription) p LOOP
         INSERT INTO ${schema}.limit_woken SELECT p_subscription, w.id, w.turn, planned.hold, planned.scope
             FROM ${schema}.wake_parked(p_subscription, planned.hold, least(planned.amount, budget)) w ON CONFLICT DO NOTHING;
@@ -192,7 +229,8 @@ DECLARE
 BEGIN
     FOR change IN
         SELECT pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.sync_permits(text, uuid, bigint, jsonb), %1$I.wake_limited(text), '
-                                 '%1$I.confirm_limit(text, text, text[], text, integer), %1$I.park_flow(text, text, text, text) TO %2$s',
+                                 '%1$I.confirm_limit(text, text, text[], text, integer, boolean, integer, bigint), '
+                                 '%1$I.park_flow(text, text, text, text), %1$I.forget_limits(text) TO %2$s',
                                  ${schema_text}, a.grantee::regrole)
           FROM pg_catalog.pg_proc f, pg_catalog.aclexplode(f.proacl) a
          WHERE f.pronamespace = home AND f.proname = 'claim_command' AND a.grantee NOT IN (0, f.proowner)

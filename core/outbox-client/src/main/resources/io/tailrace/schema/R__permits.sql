@@ -5,17 +5,25 @@
 --   want    the same with spares, which it gets only while nobody needs them
 -- Functions without SECURITY DEFINER are helpers of those with it, and use their search_path.
 
--- Counts starts towards a rate. Their time is rounded up, so that a period has about a hundred rows at most.
+-- Counts starts towards a rate. They are grouped by time, so that a period has about a hundred rows at most.
 CREATE OR REPLACE FUNCTION ${schema}.spend_permits(p_subscription text, p_bucket text, p_period_ms bigint, p_starts integer)
     RETURNS void LANGUAGE plpgsql VOLATILE AS $sql$
 DECLARE
     step interval := p_period_ms * interval '10 microseconds';
-    rounded timestamptz := date_bin(step, clock_timestamp(), timestamptz 'epoch') + step;
+    started timestamptz := clock_timestamp();
+    rounded timestamptz := date_bin(step, started, timestamptz 'epoch') + step;
 BEGIN
-    INSERT INTO ${schema}.limit_spent AS s VALUES (p_subscription, p_bucket, rounded, p_starts, rounded + 100 * step)
+    INSERT INTO ${schema}.limit_spent AS s VALUES (p_subscription, p_bucket, rounded, p_starts, rounded + 100 * step, started)
         ON CONFLICT (subscription, bucket, started_by)
-        DO UPDATE SET starts = s.starts + excluded.starts, expires_at = greatest(s.expires_at, excluded.expires_at);
+        DO UPDATE SET starts = s.starts + excluded.starts, expires_at = greatest(s.expires_at, excluded.expires_at),
+            last_start = greatest(s.last_start, excluded.last_start);
 END
+$sql$;
+
+-- Changes whenever the server has ended all sessions. The postmaster outlives the crash of a backend, but the recovery resets the
+-- statistics. A reset by an administrator only delays reclaim_permits.
+CREATE OR REPLACE FUNCTION ${schema}.server_started() RETURNS timestamptz LANGUAGE sql STABLE AS $sql$
+    SELECT greatest(pg_postmaster_start_time(), pg_stat_get_bgwriter_stat_reset_time());
 $sql$;
 
 -- Takes back the permits of executors that have lost their advisory lock and have not called since. An executor starts nothing later
@@ -31,7 +39,7 @@ BEGIN
             UPDATE ${schema}.limit_executor e SET lost_at = clock_timestamp()
                 WHERE e.subscription = p_subscription AND e.executor = other.executor;
         ELSIF clock_timestamp() - other.lost_at
-                > (CASE other.server_started WHEN pg_postmaster_start_time() THEN interval '1 second' ELSE interval '30 seconds' END) THEN
+                > (CASE other.server_started WHEN ${schema}.server_started() THEN interval '1 second' ELSE interval '30 seconds' END) THEN
             -- It may have used them all.
             PERFORM ${schema}.spend_permits(p_subscription, s.bucket, s.period_ms, s.held) FROM ${schema}.limit_share s
                 WHERE s.subscription = p_subscription AND s.executor = other.executor AND s.period_ms > 0 AND s.held > 0;
@@ -63,7 +71,7 @@ BEGIN
         FROM ${schema}.limit_share s WHERE s.subscription = own.subscription AND s.bucket = own.bucket;
     IF own.period_ms > 0 THEN
         SELECT greatest(0, stock - coalesce(sum(s.starts), 0)) INTO stock FROM ${schema}.limit_spent s
-            WHERE s.subscription = own.subscription AND s.bucket = own.bucket AND s.started_by >= counted_from;
+            WHERE s.subscription = own.subscription AND s.bucket = own.bucket AND s.last_start >= counted_from;
     END IF;
     undealt := stock;
     FOR asking IN
@@ -113,12 +121,15 @@ $sql$;
 
 -- Borrows and returns permits for an executor. Returns a row for each element of p_asks. Further rows, whose "granted" is null, name
 -- the buckets of which the caller may have to give permits back, so that it need not ask about the others.
--- Locks: advisory, one caller at a time for a subscription.
+-- Locks: advisory, one caller at a time for a subscription. A commit that waits for a standby keeps the lock. Without the timeout,
+-- each caller that gives up and reconnects would leave a waiting backend behind.
 CREATE OR REPLACE FUNCTION ${schema}.sync_permits(p_subscription text, p_executor uuid, p_generation bigint, p_asks jsonb)
     RETURNS TABLE (bucket text, granted integer)
-    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off SET enable_seqscan = off AS $sql$
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off SET enable_seqscan = off
+    SET lock_timeout = '1s' AS $sql$
 DECLARE
     known ${schema}.limit_executor%ROWTYPE;
+    started timestamptz := ${schema}.server_started();
     ask record;
 BEGIN
     -- Behind a pooler the commit is a round trip of its own, and a frozen caller must not keep the lock.
@@ -127,8 +138,8 @@ BEGIN
     SELECT e.* INTO known FROM ${schema}.limit_executor e WHERE e.subscription = p_subscription AND e.executor = p_executor;
     IF known.generation > p_generation THEN
         RAISE object_not_in_prerequisite_state USING MESSAGE = 'sync_permits: the executor has given up this connection for a newer one';
-    ELSIF known.generation IS DISTINCT FROM p_generation OR known.server_started <> pg_postmaster_start_time() OR known.lost_at IS NOT NULL THEN
-        INSERT INTO ${schema}.limit_executor VALUES (p_subscription, p_executor, p_generation, pg_postmaster_start_time())
+    ELSIF known.generation IS DISTINCT FROM p_generation OR known.server_started <> started OR known.lost_at IS NOT NULL THEN
+        INSERT INTO ${schema}.limit_executor VALUES (p_subscription, p_executor, p_generation, started)
             ON CONFLICT (subscription, executor)
             DO UPDATE SET generation = excluded.generation, server_started = excluded.server_started, lost_at = NULL;
     END IF;

@@ -7,6 +7,10 @@ CREATE TABLE ${schema}.limit_rule (
     patterns     text[] NOT NULL,
     description  text NOT NULL,
     min_window   integer NOT NULL,
+    per_tenant   boolean NOT NULL,
+    -- Both are 0 without a rate.
+    rate_count   integer NOT NULL,
+    period_ms    bigint NOT NULL,
     confirmed_at timestamptz NOT NULL DEFAULT clock_timestamp(),
     -- Since when only executors without this limit are running.
     doubted_at   timestamptz,
@@ -38,13 +42,14 @@ CREATE TABLE ${schema}.limit_share (
     PRIMARY KEY (subscription, bucket, executor)
 );
 
--- The runs that count towards a rate.
+-- The runs that count towards a rate. started_by only groups them, and may lie in the future. They count from last_start.
 CREATE TABLE ${schema}.limit_spent (
     subscription text NOT NULL,
     bucket       text NOT NULL,
     started_by   timestamptz NOT NULL,
     starts       bigint NOT NULL,
     expires_at   timestamptz NOT NULL,
+    last_start   timestamptz NOT NULL,
     PRIMARY KEY (subscription, bucket, started_by)
 );
 CREATE INDEX ON ${schema}.limit_spent (subscription, expires_at);
