@@ -45,6 +45,9 @@ public final class SubscriptionCleaner {
             UPDATE %1$s SET status = 'CANCELLED', completed_at = clock_timestamp(), hold = NULL, halts = false
             WHERE ctid = ANY (ARRAY(SELECT ctid FROM %1$s WHERE %2$s LIMIT 10000))""";
 
+    /** A schema or a role from before the limits must keep working. */
+    private static final String MAY_CALL = "SELECT has_function_privilege(to_regprocedure(?)::oid, 'EXECUTE') IS TRUE";
+
     private final TailraceConfig config;
     private final Topics topics;
     private final String name;
@@ -75,7 +78,8 @@ public final class SubscriptionCleaner {
     }
 
     /**
-     * Cancels its open inbox rows, deletes its pauses and dead letters, and asks the routers to delete its waiting rows.
+     * Cancels its open inbox rows, deletes its pauses, limits and dead letters, and asks the routers to delete its waiting
+     * rows.
      *
      * @throws StartRefused when an executor still runs it
      * @throws OperationFailedException when a step fails
@@ -162,6 +166,10 @@ public final class SubscriptionCleaner {
             do {
                 cancelled = Sql.run(connection, CANCEL.formatted(tables.qualified(TableNames.DELIVERY), OPEN), name);
             } while (cancelled > 0);
+            String forgetLimits = tables.qualified("forget_limits");
+            if (Sql.isTrue(connection, MAY_CALL, forgetLimits + "(text)")) {
+                Sql.run(connection, "SELECT " + forgetLimits + "(?)", name);
+            }
             return Sql.run(
                     connection, "DELETE FROM %s WHERE subscription = ?".formatted(tables.qualified("pause")), name);
         });

@@ -9,9 +9,11 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.replay.Replay.OperatorRequest;
+import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +43,9 @@ class SubscriptionCleanerTest {
         tables.insertDeadInbox("billing", 2, "1 hour");
         tables.insertInbox("mail", 3, "k", 1, "NULL", 1);
         stack.execute("SELECT tailrace.pause_events('billing'), tailrace.pause_events('mail')");
+        stack.execute("""
+                SELECT tailrace.confirm_limit(s, 'bank', '{*}', 'rate 1/s', 1), tailrace.park_flow(s, 'limit bank paid', 'bank', NULL)
+                FROM unnest('{billing,mail}'::text[]) s""");
         SubscriptionCleaner billing = new SubscriptionCleaner(config, "billing");
         OperatorRequest dry = new OperatorRequest("dry", "operator", true);
         OperatorRequest real = new OperatorRequest("real", "operator", false);
@@ -61,6 +66,10 @@ class SubscriptionCleanerTest {
         assertThat(billing.forget(dry)).isEqualTo(new SubscriptionCleaner.RemainingState(0, 0, 0, List.of(dlq)));
         assertThat(new SubscriptionCleaner(config, "mail").forget(dry))
                 .isEqualTo(new SubscriptionCleaner.RemainingState(1, 1, 0, List.of()));
+        try (Connection connection = stack.connect()) {
+            assertThat(Sql.list(connection, "SELECT subscription FROM tailrace.list_limits()", row -> row.getString(1)))
+                    .containsExactly("mail");
+        }
         assertThat(stack.reader().read(config.topicNames().retry("events")))
                 .allSatisfy(request -> assertThat(TopicReader.headers(request))
                         .isEqualTo(Map.of(
