@@ -5,6 +5,7 @@ import io.tailrace.embedded.harness.Wait;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.PayloadHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RowContext;
 import java.sql.SQLException;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The limits of the crash test, and the handlers that run under them. Each run reports its times to the parent, because
@@ -60,7 +62,27 @@ public final class LimitedHandlers {
     }
 
     CommandHandler transactional(String name) {
-        return CommandHandler.of(name, Long.class, this::runInTransaction);
+        return new PayloadHandler<Long>() {
+            @Override
+            public Set<String> names() {
+                return Set.of(name);
+            }
+
+            @Override
+            public Class<Long> payloadType() {
+                return Long.class;
+            }
+
+            @Override
+            public boolean sharesTransaction() {
+                return true;
+            }
+
+            @Override
+            public Result handle(Long number, CommandContext command) throws SQLException {
+                return runInTransaction(number, command);
+            }
+        };
     }
 
     CommandHandler external(String name) {

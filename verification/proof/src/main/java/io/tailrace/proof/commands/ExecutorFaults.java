@@ -33,7 +33,7 @@ final class ExecutorFaults {
         BEFORE_RETRY_RECORD,
         BEFORE_DONE,
         BEFORE_OFFSET,
-        /** SIGSTOP inside a handler, for longer than the session, the lease and the handler timeout. */
+        /** SIGSTOP inside a handler, for longer than the session, the lease, the handler timeout and the permits. */
         STOPPED,
         /** The server ends the sessions of all executors while a handler runs. */
         SESSIONS_ENDED,
@@ -79,6 +79,7 @@ final class ExecutorFaults {
     private final List<LimitsChecker.Cut> cuts = new ArrayList<>();
 
     private int faultsInSharedTransactions;
+    private int freezesThatLostPermits;
 
     /** Starts both executors and waits until they run. */
     ExecutorFaults(Testbed testbed, WriterPool writers, KillSettings settings) throws SQLException {
@@ -141,6 +142,10 @@ final class ExecutorFaults {
         return List.copyOf(cuts);
     }
 
+    int freezesThatLostPermits() {
+        return freezesThatLostPermits;
+    }
+
     int faultsInSharedTransactions() {
         return faultsInSharedTransactions;
     }
@@ -179,8 +184,21 @@ final class ExecutorFaults {
         String locked = "SELECT id FROM %1$s AND id NOT IN (SELECT id FROM %1$s FOR UPDATE SKIP LOCKED)";
         timedOut.addAll(testbed.sql.texts(locked.formatted(RowInserter.PENDING_COMMANDS)));
         Wait.millis(ExecutorChildSettings.LEASE.toMillis() + 1_500);
+        awaitReclaimedPermits();
         victim.resume();
         victim.send(ParentChannel.GO);
+    }
+
+    /** Waits until the running executor has given up the frozen one, which wakes up with permits that it has lost. */
+    private void awaitReclaimedPermits() throws SQLException {
+        String known = "SELECT executor FROM tailrace.limit_executor";
+        List<String> holders = testbed.sql.texts("SELECT executor FROM tailrace.limit_share WHERE held > 0");
+        testbed.requireInTime(
+                Wait.until(testbed.timeout, 100, () -> testbed.sql.texts(known).size() <= 1),
+                "a frozen executor kept its permits");
+        if (!testbed.sql.texts(known).containsAll(holders)) {
+            freezesThatLostPermits++;
+        }
     }
 
     private void endSessions(ProofProcess victim) throws SQLException {

@@ -22,7 +22,8 @@ final class LimitsWorkload {
     /** The trigger records each lease and each parking, which leave no trace in a finished row. */
     private static final String CREATE_TABLES = """
             CREATE SEQUENCE proof_limited_number;
-            CREATE TABLE proof_limited_effect (id uuid NOT NULL, n bigint GENERATED ALWAYS AS IDENTITY);
+            CREATE TABLE proof_limited_effect (
+                id uuid NOT NULL, n bigint GENERATED ALWAYS AS IDENTITY, xid xid8 NOT NULL DEFAULT pg_current_xact_id());
             CREATE TABLE proof_limited_step (id uuid NOT NULL, attempt int NOT NULL, is_lease boolean NOT NULL, at timestamptz NOT NULL);
             CREATE FUNCTION proof_record_step() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
                 INSERT INTO public.proof_limited_step VALUES (NEW.id, NEW.attempts + 1, NEW.claim_token IS NOT NULL, now());
@@ -55,6 +56,10 @@ final class LimitsWorkload {
                 FROM proof_limited_effect e JOIN tailrace.internal_command USING (id) WHERE ordering_key IS NOT NULL) effects
             WHERE overtook""";
 
+    private static final String SHARED = """
+            SELECT count(*) FROM proof_limited_effect WHERE xid IN (
+                SELECT xid FROM proof_limited_effect GROUP BY xid HAVING count(*) > 1 UNION SELECT xid FROM proof_effect)""";
+
     private static final String LEASES = """
             SELECT concat(id, '/', attempt), (extract(epoch FROM min(s.at)) * 1000000)::bigint
             FROM proof_limited_step s WHERE is_lease GROUP BY id, attempt""";
@@ -85,6 +90,8 @@ final class LimitsWorkload {
         verdict.addViolations("limitedMissing", sql.number(MISSING));
         verdict.addViolations("limitedDuplicated", sql.number(DUPLICATED));
         verdict.addViolations("limitedOrderViolations", sql.number(OUT_OF_ORDER));
+        verdict.put("limitedInSharedTransactions", sql.number(SHARED));
+        verdict.put("freezesThatLostPermits", faults.freezesThatLostPermits());
         verdict.expectNonZero(
                 "parkedByLimits",
                 sql.number("SELECT count(DISTINCT id) FROM proof_limited_step WHERE NOT is_lease"),
