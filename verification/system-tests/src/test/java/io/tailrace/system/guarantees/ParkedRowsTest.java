@@ -53,6 +53,7 @@ class ParkedRowsTest {
         try (TestPipeline pipeline = TestPipeline.migrated(
                         stack,
                         settings -> settings.subscription("billing", "shop.paid")
+                                .route("shop.*")
                                 .with("executor.handler-timeout", "3m")
                                 .section(
                                         "limits.calls",
