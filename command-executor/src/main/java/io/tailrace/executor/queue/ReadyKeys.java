@@ -129,7 +129,7 @@ final class ReadyKeys {
         Line twin = switch (line.id.kind()) {
             case SLOW -> lines.get(new LineId(line.id.flow(), Kind.BURST));
             case BURST -> lines.get(new LineId(line.id.flow(), Kind.SLOW));
-            case NORMAL, RETRY, SUSPECT -> null;
+            case NORMAL, RETRY, REFUSED_RETRY, SUSPECT -> null;
         };
         return line.running() == 0 && (twin == null || twin.running() == 0);
     }
@@ -181,7 +181,6 @@ final class ReadyKeys {
     }
 
     void onSuspensionChanged(Scope scope) {
-
         for (Kind kind : Kind.values()) {
             Optional.ofNullable(lines.get(new LineId(scope.flow(), kind))).ifPresent(this::update);
         }

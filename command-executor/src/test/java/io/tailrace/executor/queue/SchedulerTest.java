@@ -98,6 +98,17 @@ class SchedulerTest {
         assertThat(woken).allMatch(SimulatedWorkers.Row::hasStarted);
     }
 
+    /** It may have been cancelled, and then blocks its key until a claim finds that out. */
+    @Test
+    void rowFromLaneGetsItsFirstTurnDespiteSuspension() {
+        workers.scheduler.setSuspended(new Scope(NOISY, true), true);
+        workers.fromLane = true;
+        List<Row> woken = workers.add(NOISY, 3, 1, 1);
+        workers.run(10);
+
+        assertThat(woken).allMatch(Row::hasStarted);
+    }
+
     @Test
     void retryDoesNotWaitForBacklogOfItsFlow() {
         workers.add(INNOCENT, 5000, 1, 50);
