@@ -12,7 +12,9 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RowContext;
 import io.tailrace.postgres.Sql;
@@ -107,6 +109,25 @@ class LimitedRunsTest {
                             .counters())
                     .isEmpty();
             shop.awaitAllCommitted();
+        }
+    }
+
+    @Test
+    void rateCountsRunOnlyWhenItReachesItsHandler(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            CommandInterceptor rejectsFirst =
+                    (command, next) -> starts.incrementAndGet() == 1 ? Result.rejected("not allowed") : next.proceed();
+            shop.executor(
+                    shop.config.limiting(List.of(rate("daily", 1, Duration.ofDays(1), "*"))),
+                    new SimpleMeterRegistry(),
+                    Handlers.builder()
+                            .add(rejectsFirst)
+                            .add(EffectHandlers.succeeding("ship"))
+                            .build());
+
+            shop.awaitStatus(shop.sendDue("ship", null), "DEAD");
+            shop.awaitStatus(shop.sendDue("ship", null), "COMPLETED");
+            shop.awaitCount("SELECT coalesce(sum(starts), 0) FROM tailrace.limit_spent", 1);
         }
     }
 

@@ -193,19 +193,18 @@ final class Limiter {
         return isFree;
     }
 
-    synchronized boolean start(Permit permit) {
+    synchronized boolean isValid(Permit permit) {
         long now = checkTerm();
-        List<Bucket> needed = permit.next.stream().map(id -> bucket(id, now)).toList();
-        if (permit.term != term || !permit.held.containsAll(needed)) {
-            return false;
-        }
-        for (Bucket bucket : needed) {
-            if (bucket.id.bound().isRate()) {
+        return permit.term == term && permit.next.stream().allMatch(id -> permit.held.contains(bucket(id, now)));
+    }
+
+    synchronized void start(Permit permit) {
+        for (BucketId id : permit.next) {
+            Bucket bucket = buckets.get(id.text());
+            if (bucket != null && id.bound().isRate() && permit.held.remove(bucket)) {
                 bucket.spend();
-                permit.held.remove(bucket);
             }
         }
-        return true;
     }
 
     synchronized void release(Permit permit) {

@@ -39,9 +39,19 @@ public final class Permit implements Admission {
         return next.isEmpty() || limiter.extend(this);
     }
 
-    /** Counts a run towards the rates. Call it just before the handler, which must not run if this returns false. */
-    public boolean start() {
-        return next.isEmpty() || limiter.start(this);
+    /** Whether the run may begin now. A permit runs out when the database has not answered for a second. */
+    public boolean isValid() {
+        return next.isEmpty() || limiter.isValid(this);
+    }
+
+    /**
+     * Counts the run towards the rates. Call it at the handler's entry: reading the first payload after a start takes
+     * long, and would bring that run closer to the next period's. A second call does nothing.
+     */
+    public void start() {
+        if (!next.isEmpty()) {
+            limiter.start(this);
+        }
     }
 
     /** Gives back the permits of {@code max-running}, and the unused ones of rates. A second call does nothing. */

@@ -42,10 +42,10 @@ final class ExternalRunner {
         batch.onCommit(false);
     }
 
-    void call(ClaimState state) {
+    void call(ClaimState state, Runnable onEntry) {
         ExternalRun run = state.require(ClaimState.Leased.class).run();
         try {
-            state.recordCall(failureOfCall(run, state.conflicts()));
+            state.recordCall(failureOfCall(run, state.conflicts(), onEntry));
         } catch (RuntimeException | Error bug) {
             // The effect may have happened, so the lease is left to expire, which uses an attempt.
             state.dropLease();
@@ -53,11 +53,11 @@ final class ExternalRunner {
         }
     }
 
-    private @Nullable RowDecision failureOfCall(ExternalRun run, int conflicts) {
+    private @Nullable RowDecision failureOfCall(ExternalRun run, int conflicts, Runnable onEntry) {
         Channel channel = context.channel();
         ExternalHandler handler = (ExternalHandler) run.decision.handler();
         Duration timeout = handler.timeout().orElse(channel.config().handlerTimeout());
-        HandlerOutcome outcome = invoker.callExternal(handler, run, timeout);
+        HandlerOutcome outcome = invoker.callExternal(handler, run, timeout, onEntry);
         if (outcome.isSuccess()) {
             return null;
         }

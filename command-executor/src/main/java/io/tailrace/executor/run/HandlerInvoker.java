@@ -52,17 +52,23 @@ public final class HandlerInvoker {
         this.durations = durations;
     }
 
-    /** Runs a handler in the claim's transaction. */
-    HandlerOutcome call(CommandHandler handler, Connection connection, Claim claim, Duration timeout) {
+    /**
+     * Runs a handler in the claim's transaction.
+     *
+     * @param onEntry called just before the handler, unless a check or an interceptor keeps it from running
+     */
+    HandlerOutcome call(
+            CommandHandler handler, Connection connection, Claim claim, Duration timeout, Runnable onEntry) {
         try (GuardedConnection guarded = new GuardedConnection(connection)) {
             HandlerContext context = HandlerContext.of(claim, guarded.handlerConnection(), handler, channel);
-            return new Invocation(handler, context, connection).run(() -> watchdog.watch(connection, timeout, claim));
+            return new Invocation(handler, context, connection, onEntry)
+                    .run(() -> watchdog.watch(connection, timeout, claim));
         }
     }
 
     /** Runs a handler without a connection and renews its lease. Interceptors are left out, since they may need the transaction. */
-    HandlerOutcome callExternal(CommandHandler handler, ExternalRun run, Duration timeout) {
-        Invocation call = new Invocation(handler, HandlerContext.of(run.claim, null, handler, channel), null);
+    HandlerOutcome callExternal(CommandHandler handler, ExternalRun run, Duration timeout, Runnable onEntry) {
+        Invocation call = new Invocation(handler, HandlerContext.of(run.claim, null, handler, channel), null, onEntry);
         Future<?> renewal = watchdog.scheduleRenewal(channel.config().externalLease(), run::renewWhenDue);
         try {
             HandlerOutcome outcome = call.run(() -> run.attach(watchdog.watch(null, timeout, run.claim)));
@@ -88,14 +94,16 @@ public final class HandlerInvoker {
         private final CommandHandler handler;
         private final HandlerContext context;
         private final @Nullable Connection connection;
+        private final Runnable onEntry;
         private AbortReason abortReason = AbortReason.NONE;
         private boolean started;
         private boolean interrupted;
 
-        Invocation(CommandHandler handler, HandlerContext context, @Nullable Connection connection) {
+        Invocation(CommandHandler handler, HandlerContext context, @Nullable Connection connection, Runnable onEntry) {
             this.handler = handler;
             this.context = context;
             this.connection = connection;
+            this.onEntry = onEntry;
         }
 
         HandlerOutcome run(Supplier<HandlerWatchdog.WatchedRun> startTimeout) {
@@ -164,6 +172,7 @@ public final class HandlerInvoker {
 
         private Result proceed(int index) throws Exception {
             if (connection == null || index == interceptors.size()) {
+                onEntry.run();
                 return flushed(requireResult(handler, handler.handle(context)));
             }
             CommandInterceptor interceptor = interceptors.get(index);

@@ -86,9 +86,16 @@ final class KeyBatch {
         return admission;
     }
 
+    /** See {@link Permit#isValid}. */
+    boolean mayRun() {
+        return admission instanceof Permit permit && permit.isValid();
+    }
+
     /** See {@link Permit#start}. */
-    boolean startRun() {
-        return admission instanceof Permit permit && permit.start();
+    void startRun() {
+        if (admission instanceof Permit permit) {
+            permit.start();
+        }
     }
 
     void releasePermit() {

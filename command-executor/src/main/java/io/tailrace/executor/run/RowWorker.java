@@ -79,8 +79,8 @@ public final class RowWorker {
                 return batch.delay();
             }
             // Without a call, the stamp only returns the lease.
-            if (batch.startRun()) {
-                external.call(batch.state());
+            if (batch.mayRun()) {
+                external.call(batch.state(), batch::startRun);
             }
             batch.releasePermit();
         }
@@ -136,12 +136,12 @@ public final class RowWorker {
             external.lease(connection, batch, claim, run);
             return;
         }
-        if (!batch.startRun()) {
+        if (!batch.mayRun()) {
             claimAgain(connection, batch, new RowDecision.ClaimAgain(BackoffReason.LOST));
             return;
         }
         HandlerOutcome outcome =
-                invoker.call(run.handler(), connection, claim, channel.config().handlerTimeout());
+                invoker.call(run.handler(), connection, claim, channel.config().handlerTimeout(), batch::startRun);
         if (outcome.isSuccess()) {
             complete(connection, batch, claim, run);
             return;

@@ -122,8 +122,9 @@ final class SharedTransactionRunner {
             CommandHandler handler = handlers.findHandler(claim).orElseThrow();
             if (FailurePolicy.ifMalformed(claim.requireRow()).isPresent()
                     || !permit.covers(RowClaimer.flowOf(claim))
-                    || !permit.start()
-                    || !invoker.call(handler, connection, claim, timeout).isSuccess()) {
+                    || !permit.isValid()
+                    || !invoker.call(handler, connection, claim, timeout, permit::start)
+                            .isSuccess()) {
                 return false;
             }
             ran.put(task, claim);

@@ -93,7 +93,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                     : policy(claim).eventHandlerMissing();
         }
         HandlerOutcome outcome =
-                invoker.call(handler.get(), connection, claim, channel.config().handlerTimeout());
+                invoker.call(handler.get(), connection, claim, channel.config().handlerTimeout(), () -> {});
         try {
             return outcome.isSuccess()
                     ? complete(connection, claim, outcome)

@@ -52,7 +52,7 @@ class LimiterTest {
         permit(B).release();
         assertWaits(A);
         permit(BOTH).release();
-        assertThat(permit(A).start()).isTrue();
+        start(permit(A));
     }
 
     @Test
@@ -63,7 +63,7 @@ class LimiterTest {
         first.release();
         pass(300);
 
-        assertThat(permit(A).start()).isTrue();
+        start(permit(A));
     }
 
     @Test
@@ -72,7 +72,7 @@ class LimiterTest {
         obtain(scope("a", "hangs"));
         assertWaits(scope("b", "hangs"));
 
-        assertThat(obtain(scope("a", "other")).start()).isTrue();
+        start(obtain(scope("a", "other")));
     }
 
     /** The two buckets are never free at the same moment. */
@@ -105,7 +105,7 @@ class LimiterTest {
         brief.release();
         pass(120);
 
-        assertThat(permit(A).start()).isTrue();
+        start(permit(A));
     }
 
     @Test
@@ -113,7 +113,7 @@ class LimiterTest {
         limiter = limiterOf(rate("two", 2, HOUR, "*"));
         Permit permit = obtain(A);
         Limiter.Sync sync = limiter.nextSync();
-        assertThat(permit.start()).isTrue();
+        start(permit);
         permit.release();
         limiter.onAnswer(sync, new Answer(Map.of("two/rate", 1), Set.of()));
 
@@ -132,8 +132,8 @@ class LimiterTest {
 
         assertWaits(B);
         assertThat(sync(Ask::want)).extracting(Ask::held).containsExactly(1);
-        assertThat(unstarted.start()).isFalse();
-        assertThat(permit(B).start()).isTrue();
+        assertThat(unstarted.isValid()).isFalse();
+        start(permit(B));
     }
 
     @Test
@@ -175,7 +175,7 @@ class LimiterTest {
         for (int row = 0; row < 200; row++) {
             pass(20);
             Permit permit = permit(A);
-            assertThat(permit.start()).isTrue();
+            start(permit);
             permit.release();
         }
     }
@@ -232,7 +232,7 @@ class LimiterTest {
         sync(ask -> 0);
         millis += 300;
 
-        assertThat(obtain(scope("a", "new")).start()).isTrue();
+        start(obtain(scope("a", "new")));
     }
 
     @Test
@@ -255,6 +255,11 @@ class LimiterTest {
         assertWaits(scope);
         sync(Ask::want);
         return permit(scope);
+    }
+
+    private static void start(Permit permit) {
+        assertThat(permit.isValid()).isTrue();
+        permit.start();
     }
 
     private Permit permit(Scope scope) {
