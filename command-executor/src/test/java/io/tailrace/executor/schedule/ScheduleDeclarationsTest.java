@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.testkit.RealParts;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -92,6 +93,27 @@ class ScheduleDeclarationsTest extends KeeperFixture {
         keeper.poll();
         assertThat(listed("state")).isEqualTo("ACTIVE");
         assertThat(years()).isEmpty();
+    }
+
+    @Test
+    void sqlChecksTheTimeOfDay() throws Exception {
+        String declare = "tailrace.declare_schedule('a', 'a', '%s')";
+        Map.of(
+                        "every day at two am",
+                        "hour",
+                        "0 25 * * *",
+                        "hour",
+                        "0 0 9-24 * * ?",
+                        "hour",
+                        "0,60 0 2 * * ?",
+                        "minute",
+                        "0 2 * * * /bin/backup",
+                        "remove the command")
+                .forEach((cron, problem) -> assertThatThrownBy(() -> select(declare.formatted(cron)))
+                        .hasMessageContaining(problem));
+        for (String cron : List.of("59 23 31 DEC *", "*/60 */24 * * *", "59 05,59 09-23/2 ? * FRIL 2199")) {
+            assertThat(select(declare.formatted(cron))).isIn("CREATED", "CHANGED");
+        }
     }
 
     @Test

@@ -8,12 +8,16 @@ CREATE OR REPLACE FUNCTION ${schema}.define_schedule(name text, command_name tex
 DECLARE
     seconds numeric := extract(epoch FROM every);
     problem text;
+    fields text[];
+    hour_field integer;
     d ${schema}.recurring_command;
 BEGIN
     SELECT name, command_name, btrim(regexp_replace(cron, '[[:space:]]+', ' ', 'g')), every,
             CASE WHEN cron IS NOT NULL THEN coalesce(zone, 'UTC') END,
             ordering_key, payload, tenant_id, coalesce(missed, 'once'), coalesce(overlap, 'wait')
         INTO d.name, d.command_name, d.cron, d.every, d.zone, d.ordering_key, d.payload, d.tenant_id, d.missed, d.overlap;
+    fields := string_to_array(d.cron, ' ');
+    hour_field := CASE cardinality(fields) WHEN 5 THEN 2 ELSE 3 END;
     problem := CASE
         WHEN name IS NULL OR name !~ '^[a-z0-9][a-z0-9_-]{0,99}$'
             THEN 'name must have 1 to 100 characters of a-z, 0-9, _ and -, and begin with a letter or digit'
@@ -21,6 +25,10 @@ BEGIN
         WHEN num_nonnulls(cron, every) <> 1 THEN 'set either cron or every'
         WHEN length(d.cron) > 256 OR d.cron !~ '^(@[A-Za-z]+|[0-9A-Za-z*?,/#-]+( [0-9A-Za-z*?,/#-]+){4,6})$'
             THEN 'cron must be 5 to 7 fields such as 0 2 * * *, or a name such as @daily, in at most 256 characters'
+        WHEN d.cron ~ '/[A-Za-z]' THEN 'cron must end after its fields; remove the command or zone'
+        WHEN fields[hour_field] ~ '[A-Za-z#]|(^|[,-])0*(2[4-9]|[3-9][0-9]|[1-9][0-9]{2})' THEN 'the hour of cron must be 0 to 23'
+        WHEN d.cron !~ '^@' AND array_to_string(fields[1:hour_field - 1], ',') ~ '[A-Za-z#]|(^|[,-])0*([6-9][0-9]|[1-9][0-9]{2})'
+            THEN 'the minute and second of cron must be 0 to 59'
         WHEN extract(month FROM every) <> 0 OR extract(year FROM every) <> 0
             THEN 'every cannot count months or years, because their length varies; use cron'
         WHEN seconds NOT BETWEEN 1 AND 3650 * 86400 OR seconds <> trunc(seconds)

@@ -224,7 +224,10 @@ final class ConfigSection {
         if (!(raw instanceof List<?> elements)
                 || elements.isEmpty()
                 || !elements.stream().allMatch(String.class::isInstance)) {
-            report.add(pathOf(name), "must be a non-empty list of strings");
+            report.add(
+                    pathOf(name),
+                    "must be a non-empty list of strings"
+                            + (raw instanceof String ? "; add brackets, as in [\"sales.*\"]" : ""));
             return Value.missing();
         }
         return Value.of(elements.stream().map(String.class::cast).toList());

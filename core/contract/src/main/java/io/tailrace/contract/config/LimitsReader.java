@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
 /** Reads the section {@code limits}. */
 final class LimitsReader {
 
-    private static final Pattern RATE = Pattern.compile("([0-9]{1,9}) */ *([0-9]{0,9})(ms|s|m|h|d)");
+    private static final Pattern RATE = Pattern.compile(
+            "([0-9]{1,9}) *(?:/|per) *([0-9]{0,9}) *(ms|[smhd]|(?:sec|second|min|minute|hr|hour|day)s?)");
 
     private LimitsReader() {}
 
@@ -68,7 +69,8 @@ final class LimitsReader {
             throw new IllegalArgumentException(
                     "rate must be a whole number and a period, such as 5/s, 100/m, 1000/h or 10/30s");
         }
-        String period = (parts.group(2).isEmpty() ? "1" : parts.group(2)) + parts.group(3);
+        String unit = parts.group(3).equals("ms") ? "ms" : parts.group(3).substring(0, 1);
+        String period = (parts.group(2).isEmpty() ? "1" : parts.group(2)) + unit;
         try {
             return new Rate(
                     Integer.parseInt(parts.group(1)),

@@ -42,14 +42,14 @@ final class CronDays {
             throw CronField.DAY.refusal(
                     ofMonth,
                     "and the day of week '" + ofWeek
-                            + "' are both restricted, which means either in crontab and both in Spring;"
-                            + " write * for one of them, and MON#1 for a month's first Monday");
+                            + "' are both restricted: crontab runs when one matches, Spring only when both do;"
+                            + " declare a schedule for each, or write * and MON#1 for a month's first Monday");
         }
         if (fieldCount == 6 && ofMonth.equals("?") && NUMBERED.matcher(ofWeek).find()) {
             throw field.refusal(
                     ofWeek,
                     "is ambiguous, because 1 is SUN in Quartz and MON in Spring;"
-                            + " write MON, TUE and so on instead of numbers and steps");
+                            + " write names instead of numbers and steps, as in MON-FRI, FRI#2 or FRIL");
         }
         return weekdays;
     }

@@ -40,6 +40,7 @@ class LimitsReaderTest {
     @CsvSource({
         "a, rate, 5, such as 5/s",
         "a, rate, 0.5/s, whole number",
+        "a, rate, 5/month, such as 5/s",
         "a, rate, 0/s, pause it",
         "a, rate, 5/2d, 100ms to 1d",
         "a, rate, 5/ms, 100ms to 1d",
@@ -51,6 +52,28 @@ class LimitsReaderTest {
     })
     void refusesWithCause(String name, String key, String value, String problem) {
         assertThat(problems(name, Map.of("commands", List.of("*"), key, value))).contains(problem);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "5/sec, 5/s",
+        "5 per second, 5/s",
+        "100/min, 100/m",
+        "9 / 15 minutes, 9/15m",
+        "2/day, 2/d",
+        "1/200ms, 1/200ms"
+    })
+    void readsRatesAsPartnersStateThem(String written, String rate) {
+        TailraceConfig config = ConfigFixture.read(
+                ConfigFixture.minimalWith("limits.a", Map.of("commands", List.of("*"), "rate", written)));
+
+        assertThat(config.limits()).map(LimitConfig::describe).containsExactly("rate " + rate);
+    }
+
+    @Test
+    void singleNameNeedsBrackets() {
+        assertThat(problems("a", Map.of("commands", "partner.*", "rate", "5/s")))
+                .contains("add brackets");
     }
 
     @Test
