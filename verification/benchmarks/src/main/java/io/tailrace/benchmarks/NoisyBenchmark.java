@@ -49,7 +49,7 @@ final class NoisyBenchmark extends Benchmark {
             description = "Seconds of innocent commands before the first phase, to warm up the JIT compiler.")
     private int leadIn;
 
-    @Option(names = "--seconds", defaultValue = "20", description = "Duration of the phases quiet and backlog.")
+    @Option(names = "--seconds", defaultValue = "20", description = "Duration of the phases quiet, backlog and later.")
     private int seconds;
 
     private final BenchmarkResults results = new BenchmarkResults();
@@ -157,11 +157,11 @@ final class NoisyBenchmark extends Benchmark {
                 Figure.NOT_RUN,
                 Figure.BACKLOG_LEFT);
         report.line(
-                "onset: no backlog yet; passing: it is inserted and passes engine and router; backlog: it waits for workers.");
+                "onset: no backlog yet; passing: it is inserted and passes engine and router; backlog, later: it waits for workers.");
         report.line(
                 "A command that has not run counts with its age at the end, so the times in its line are lower bounds.");
         noiseLines.forEach(report::line);
-        for (Phase phase : List.of(Phase.ONSET, Phase.PASSING, Phase.BACKLOG, Phase.ALL_NOISE)) {
+        for (Phase phase : List.of(Phase.ONSET, Phase.PASSING, Phase.BACKLOG, Phase.LATER, Phase.ALL_NOISE)) {
             report.atMost(
                     "p99Ms." + phase.text(),
                     1_000,

@@ -44,6 +44,8 @@ public final class NoisyTrial {
         PASSING,
         /** The backlog waits for workers. Ends early if all of it has run. */
         BACKLOG,
+        /** As long again. By now the innocents that were held up in {@link #PASSING} may have run. */
+        LATER,
         /** Everything after {@link #QUIET}. */
         ALL_NOISE;
 
@@ -77,7 +79,7 @@ public final class NoisyTrial {
     public record Outcome(Map<Phase, Window> phases, NoiseRuns noise, int duplicated, double maxHeapMiB) {}
 
     /** When each phase began and the last one ended, in microseconds since the epoch. */
-    private record Timeline(long quiet, long onset, long passing, long backlog, long end) {}
+    private record Timeline(long quiet, long onset, long passing, long backlog, long later, long end) {}
 
     private final CommandTrial commands;
     private final Contender contender;
@@ -111,7 +113,7 @@ public final class NoisyTrial {
     }
 
     private Map<Phase, Window> measure(EffectTable effects) throws SQLException {
-        long maxSeconds = sizes.leadInSeconds() + 2 * (sizes.seconds() + EffectTable.TIMEOUT_SECONDS);
+        long maxSeconds = sizes.leadInSeconds() + 3 * (sizes.seconds() + EffectTable.TIMEOUT_SECONDS);
         PacedWriter writer = commands.writer(sql, sizes.rowsPerSecond(), maxSeconds, INNOCENT);
         writer.start();
         Timeline timeline;
@@ -149,7 +151,9 @@ public final class NoisyTrial {
             }
             long backlog = nowMicros();
             Wait.millis(1000L * sizes.seconds());
-            return new Timeline(quiet, onset, passing, backlog, nowMicros());
+            long later = nowMicros();
+            Wait.millis(1000L * sizes.seconds());
+            return new Timeline(quiet, onset, passing, backlog, later, nowMicros());
         }
     }
 
@@ -158,7 +162,7 @@ public final class NoisyTrial {
             insert(FIRST_HANGING_NUMBER, sizes.hanging(), new CommandMix("'" + name + "-' || n", "false").named(name));
         }
         // At a second each, these outlast the trial.
-        int perKey = Math.toIntExact(ONSET_SECONDS + EffectTable.TIMEOUT_SECONDS + sizes.seconds());
+        int perKey = Math.toIntExact(ONSET_SECONDS + EffectTable.TIMEOUT_SECONDS + 2L * sizes.seconds());
         CommandMix slow = new CommandMix("'" + Noise.SLOW_KEY + "' || n % " + sizes.slowKeys(), "false");
         insert(FIRST_SLOW_NUMBER, perKey * sizes.slowKeys(), slow.ofTenant(INNOCENT_TENANT));
     }
@@ -184,13 +188,15 @@ public final class NoisyTrial {
             throws SQLException {
         // Commands that come after the backlog has run would improve its percentiles.
         long backlogEnd = left(effects, at.end()) == 0 ? effects.lastMicros(0, sizes.backlog()) : at.end();
+        long later = Math.min(at.later(), backlogEnd);
         Map<Phase, Window> phases = new EnumMap<>(Phase.class);
         for (Phase phase : Phase.values()) {
             var window = switch (phase) {
                 case QUIET -> innocents.window(at.quiet(), at.onset(), 0);
                 case ONSET -> innocents.window(at.onset(), at.passing(), 0);
                 case PASSING -> innocents.window(at.passing(), at.backlog(), left(effects, at.backlog()));
-                case BACKLOG -> innocents.window(at.backlog(), backlogEnd, left(effects, backlogEnd));
+                case BACKLOG -> innocents.window(at.backlog(), later, left(effects, later));
+                case LATER -> innocents.window(later, backlogEnd, left(effects, backlogEnd));
                 case ALL_NOISE -> innocents.window(at.onset(), at.end(), left(effects, at.end()));
             };
             window.ifPresent(measured -> phases.put(phase, measured));
