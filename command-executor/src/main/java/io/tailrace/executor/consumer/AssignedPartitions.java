@@ -49,6 +49,11 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
     /** Divides the metadata limit each time the broker rejects the size. */
     private static final int METADATA_SHRINK_FACTOR = 4;
 
+    /** A backlog's metadata is costly to list, so each of this many queued rows skips one commit. */
+    private static final int ROWS_PER_SKIPPED_COMMIT = 10_000;
+
+    private static final int MAX_SKIPPED_COMMITS = 9;
+
     private final KeyedWorkerPool queues;
     private final ExecutorMetrics metrics;
     private final KafkaConsumer<?, ?> consumer;
@@ -62,6 +67,7 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
     private final Map<TopicPartition, PartitionAssignment> active = new HashMap<>();
     private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
     private int maxMetadataChars = OffsetMetadata.MAX_CHARS;
+    private int skippedCommits;
 
     AssignedPartitions(
             KafkaConsumer<?, ?> consumer,
@@ -147,6 +153,13 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
 
     /** Commits the offsets and metadata that have changed. */
     void commitAsync() {
+        int queuedRows = active.values().stream()
+                .mapToInt(each -> each.offsetTracker().unsettledCount())
+                .sum();
+        if (skippedCommits++ < Math.min(MAX_SKIPPED_COMMITS, queuedRows / ROWS_PER_SKIPPED_COMMIT)) {
+            return;
+        }
+        skippedCommits = 0;
         Map<TopicPartition, OffsetAndMetadata> changed = changedOffsets(active.keySet(), true);
         if (changed.isEmpty()) {
             return;

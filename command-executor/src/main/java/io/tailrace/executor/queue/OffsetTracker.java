@@ -57,7 +57,7 @@ public final class OffsetTracker {
     private static final int MIN_KEYS_FOR_FLOWS = 100;
 
     /** The progress by flow takes a pass over all queued rows, so several commits carry the same. */
-    private static final int COMMITS_PER_FLOW_PASS = 10;
+    private static final int COMMITS_PER_FLOW_PASS = 5;
 
     private final TreeMap<Long, QueuedRow> unsettled = new TreeMap<>();
     private final Map<Object, KeyUsage> queued = new HashMap<>();
