@@ -35,13 +35,22 @@ class ProtocolRuleTest {
 
     /** By class, the literals that only look like a word of the protocol. */
     private static final Map<String, Set<String>> OTHER_MEANINGS = Map.of(
-            "JsonRedactor", Set.of("null"), // JSON's null
-            "SecretPaths", Set.of("null"),
-            "RecordKind", Set.of("control"), // A kind, not the stage
-            "DeadLetterAdmin", Set.of("skip", "discard"), // Verbs in an error message
-            "RouterTopology", Set.of("lane"), // A store
-            "SubscriptionConfig", Set.of("missing"), // A component
-            "Upkeep", Set.of("upkeep")); // A part
+            "JsonRedactor",
+            Set.of("null"), // JSON's null
+            "SecretPaths",
+            Set.of("null"),
+            "RecordKind",
+            Set.of("control"), // A kind, not the stage
+            "DeadLetterAdmin",
+            Set.of("skip", "discard"), // Verbs in an error message
+            "RouterTopology",
+            Set.of("lane"), // A store
+            "ScheduleText",
+            Set.of("paused"), // A word of a message
+            "SubscriptionConfig",
+            Set.of("missing"), // A component
+            "Upkeep",
+            Set.of("upkeep")); // A part
 
     private static final List<Source> SOURCES = new ArrayList<>();
 
