@@ -116,12 +116,17 @@ final class ReadyKeys {
                 continue;
             }
             for (Line line : name.waiting) {
-                if ((room == Room.ANY || isIdle(line)) && mayStart.test(line)) {
+                if ((room == Room.ANY || isIdle(line) || (room == Room.IDLE_OR_QUICK_LINE && isQuick(line)))
+                        && mayStart.test(line)) {
                     return start(line, now);
                 }
             }
         }
         return null;
+    }
+
+    private static boolean isQuick(Line line) {
+        return line.id.kind() == Kind.NORMAL && line.lastRanWithin(SLOW_RUN);
     }
 
     /** Keys that are slow and keys that may be so share one spare worker, which leaves another for their flow. */

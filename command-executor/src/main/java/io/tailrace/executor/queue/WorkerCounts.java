@@ -4,7 +4,7 @@ package io.tailrace.executor.queue;
  * How many handlers of a channel run at the same time.
  *
  * <p>A running handler cannot be asked to make room, and nobody knows beforehand which one will hang. So some workers
- * are spare: they are used only while a run is slow, and only for rows that have nothing in common with a running one.
+ * are spare: they are used only while a run is slow, and only for rows that are unlikely to be slow too.
  *
  * @param regular the workers for any transactional handler
  * @param spare further workers for transactional handlers
@@ -18,6 +18,8 @@ public record WorkerCounts(int regular, int spare, int external) {
     /** The rows for which a worker is free. */
     enum Room {
         ANY,
+        /** Those of an idle line, or of one whose runs are quick. */
+        IDLE_OR_QUICK_LINE,
         /** Those of a {@linkplain ReadyKeys.Line line} with nothing running. */
         IDLE_LINE,
         NONE
@@ -44,8 +46,14 @@ public record WorkerCounts(int regular, int spare, int external) {
         return regular + spare + externalConnections();
     }
 
-    /** Half of the spare workers are kept for other names, because a name that hangs does so for all its tenants. */
+    /**
+     * A name that has the regular workers gets only half of the spare ones, because it may hang for all its tenants. A name
+     * that others have crowded out gets all but the last, or it could not keep up with its rows.
+     */
     Room forTransactional(int running, int runningOfName, boolean hasSlowRun) {
+        if (hasSlowRun && running >= regular && running < regular + spare - 1 && runningOfName < spare - 1) {
+            return Room.IDLE_OR_QUICK_LINE;
+        }
         return room(running, regular, !hasSlowRun ? 0 : runningOfName == 0 ? spare : spare / 2);
     }
 

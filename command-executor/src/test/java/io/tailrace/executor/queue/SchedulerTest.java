@@ -47,6 +47,17 @@ class SchedulerTest {
         assertThat(workers.mostRunning).isLessThanOrEqualTo(12);
     }
 
+    @Test
+    void quickFlowGetsAllSpareWorkersButOneWhileAnotherNameHangs() {
+        workers.add(NOISY, 100, 1, HANGS);
+        workers.run(200);
+        List<Row> quick = workers.add(INNOCENT, 1000, 1, 50);
+        workers.run(1000);
+
+        assertThat(started(quick)).isBetween(55L, 60L);
+        assertThat(workers.longestWaitOf(new Flow("bill", null))).isZero();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 50, 2000, HANGS})
     void backlogOfOneTenantDoesNotHoldUpAnother(int millis) {
