@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
             LatencyBenchmark.class,
             CommandsBenchmark.class,
             NoisyBenchmark.class,
+            LimitsBenchmark.class,
             GrowthBenchmark.class,
             ConsoleBenchmark.class,
             ProfileCommand.class

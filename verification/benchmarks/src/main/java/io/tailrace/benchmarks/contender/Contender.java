@@ -39,6 +39,9 @@ public enum Contender {
     /** {@link #TAILRACE_COMMANDS} with that limit on another name. */
     TAILRACE_OTHER_LIMITED("tailrace-other-limited", OutboxKind.COMMANDS);
 
+    /** The name that {@link #TAILRACE_OTHER_LIMITED} limits. It has the usual handler. */
+    public static final String OTHER_NAME = "call-partner";
+
     public static final List<Contender> CAPTURE =
             List.of(LIMIT_READ, LIMIT_READ_PRODUCE, PEER_EVENTROUTER, TAILRACE_TABLE, TAILRACE_MESSAGE);
 

@@ -66,7 +66,7 @@ interface ContenderPipeline extends AutoCloseable {
                         .withExecutor(false);
             case TAILRACE_OTHER_LIMITED ->
                 tailrace.get()
-                        .withLimitOn("call-partner")
+                        .withLimitOn(Contender.OTHER_NAME)
                         .withEngine()
                         .withRouter()
                         .withExecutor(false);

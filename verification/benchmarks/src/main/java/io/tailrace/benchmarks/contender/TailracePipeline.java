@@ -165,7 +165,7 @@ public final class TailracePipeline implements ContenderPipeline {
 
         @Override
         public Set<String> names() {
-            return Set.of(CommandWork.NAME);
+            return Set.of(CommandWork.NAME, Contender.OTHER_NAME);
         }
 
         @Override

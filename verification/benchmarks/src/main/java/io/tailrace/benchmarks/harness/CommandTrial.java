@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 
 /**
  * Measures a running contender's command throughput or latency, from insert to handler. A missing effect fails the
@@ -85,6 +86,34 @@ public record CommandTrial(BenchmarkEnvironment environment, int warmRows, Conte
             }
             Timing timed = burst(sql, effects, commands, mix);
             return new Timing(timed.perSecond(), timed.latency(), unmeasured + commands, timed.outOfOrder());
+        });
+    }
+
+    /**
+     * Times pairs of bursts in one process: one of the usual name and one of another, in alternating order.
+     *
+     * @param onPair receives their commands per second, first those of the usual name
+     */
+    public void pairs(String otherName, int commands, int leadInSeconds, int pairs, BiConsumer<Double, Double> onPair)
+            throws Exception {
+        List<CommandMix> mixes = List.of(
+                CommandMix.ofKeys(WARM_KEYS), CommandMix.ofKeys(WARM_KEYS).named(otherName));
+        run(List.of(), (sql, effects, jvm) -> {
+            long leadInEnd = System.nanoTime() + TimeUnit.SECONDS.toNanos(leadInSeconds);
+            int round = 0;
+            for (int measured = 0; measured < pairs; round++) {
+                double[] rates = new double[2];
+                for (int which : List.of(round % 2, 1 - round % 2)) {
+                    rates[which] =
+                            burst(sql, effects, commands, mixes.get(which)).perSecond();
+                    emptyTables(sql);
+                }
+                if (System.nanoTime() - leadInEnd >= 0) {
+                    onPair.accept(rates[0], rates[1]);
+                    measured++;
+                }
+            }
+            return new Timing(0, Optional.empty(), 2 * round * commands, 0);
         });
     }
 
