@@ -95,9 +95,9 @@ public final class TailracePipeline implements ContenderPipeline {
         });
         SimpleMeterRegistry registry = newRegistry();
         parts.add(new CommandExecutor(config(), handlers.build(), registry, Clock.systemUTC()));
-        delivered = () -> count(registry.find("tailrace.executor.processed")
-                .tag("outcome", "completed")
-                .counter());
+        delivered = () -> registry.find("tailrace.executor.processed").tag("outcome", "completed").counters().stream()
+                .mapToLong(TailracePipeline::count)
+                .sum();
         return this;
     }
 
