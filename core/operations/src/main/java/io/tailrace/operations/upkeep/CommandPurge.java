@@ -2,6 +2,7 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaTimeouts;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
@@ -39,7 +40,7 @@ public final class CommandPurge {
 
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final int KAFKA_TIMEOUT_MS = 5_000;
+    private static final int REQUEST_TIMEOUT_MS = 5_000;
 
     private final TailraceConfig config;
     private final OperatorDatabase database;
@@ -104,8 +105,10 @@ public final class CommandPurge {
     /** The purge also serves operators who have access only to the database. */
     private void refuseIfExecutorsNeedRows() {
         Map<String, Object> settings = new HashMap<>(ClientSettings.admin(config.kafka()));
-        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, KAFKA_TIMEOUT_MS);
-        settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, KAFKA_TIMEOUT_MS);
+        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MS);
+        settings.put(
+                AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG,
+                Math.toIntExact(KafkaTimeouts.BROKER_FAILOVER.toMillis()));
         String group = config.namespace()
                 .executorGroup(Topics.COMMANDS, config.source().name());
         try (Admin admin = KafkaClients.admin(settings)) {

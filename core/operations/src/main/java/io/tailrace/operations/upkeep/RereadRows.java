@@ -13,13 +13,14 @@ final class RereadRows {
     /** Says until when the group needs its finished rows, and why; empty if it needs none. */
     static Optional<String> whyKept(OffsetCheckpoint checkpoint, Admin admin) {
         String until = "until consumer group " + checkpoint.group();
-        if (checkpoint.needsFinishedRows(admin)) {
-            return Optional.of(
-                    until + " has caught up: its offsets expired, so it needs them to recognize work already done");
-        }
         if (GroupProgress.read(admin, checkpoint.group()).hasUnlistedRows(admin)) {
             return Optional.of(until
                     + " has worked off its backlog: after a restart it would need them to recognize work already done");
+        }
+        // Last, because it needs the right to write.
+        if (checkpoint.needsFinishedRows(admin)) {
+            return Optional.of(
+                    until + " has caught up: its offsets expired, so it needs them to recognize work already done");
         }
         return Optional.empty();
     }
