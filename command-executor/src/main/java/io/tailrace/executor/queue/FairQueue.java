@@ -39,11 +39,6 @@ final class FairQueue<T extends FairQueue.Member> implements Iterable<T> {
         private boolean waiting;
         private boolean isNewcomer = true;
 
-        /** False before its first run has ended. */
-        final boolean lastRanWithin(Duration time) {
-            return !isNewcomer && estimate <= time.toNanos();
-        }
-
         final int running() {
             return running;
         }

@@ -52,6 +52,11 @@ final class ReadyKeys {
         private final Name name;
         private final Deque<KeyQueue> keys = new ArrayDeque<>(1);
 
+        private int onSpareWorkers;
+
+        /** Whether it is a normal line, whose last finished row was not slow. */
+        private boolean isQuick;
+
         private Line(LineId id, Name name) {
             this.id = id;
             this.name = name;
@@ -70,7 +75,14 @@ final class ReadyKeys {
     }
 
     /** A key's time with a worker. */
-    record Turn(KeyQueue queue, RowTask head, Line line, long startNanos, long nameCharge, long lineCharge) {
+    record Turn(
+            KeyQueue queue,
+            RowTask head,
+            Line line,
+            boolean isSpare,
+            long startNanos,
+            long nameCharge,
+            long lineCharge) {
         boolean isSlow(long now) {
             return now - startNanos > SLOW_RUN.toNanos();
         }
@@ -116,17 +128,13 @@ final class ReadyKeys {
                 continue;
             }
             for (Line line : name.waiting) {
-                if ((room == Room.ANY || isIdle(line) || (room == Room.IDLE_OR_QUICK_LINE && isQuick(line)))
+                if ((room == Room.ANY || isIdle(line) || (room == Room.IDLE_OR_QUICK_LINE && line.isQuick))
                         && mayStart.test(line)) {
-                    return start(line, now);
+                    return start(line, room != Room.ANY, now);
                 }
             }
         }
         return null;
-    }
-
-    private static boolean isQuick(Line line) {
-        return line.id.kind() == Kind.NORMAL && line.lastRanWithin(SLOW_RUN);
     }
 
     /** Keys that are slow and keys that may be so share one spare worker, which leaves another for their flow. */
@@ -136,13 +144,14 @@ final class ReadyKeys {
             case BURST -> lines.get(new LineId(line.id.flow(), Kind.SLOW));
             case NORMAL, RETRY, REFUSED_RETRY, SUSPECT -> null;
         };
-        return line.running() == 0 && (twin == null || twin.running() == 0);
+        return line.running() == 0 && (twin == null || twin.onSpareWorkers == 0);
     }
 
-    private Turn start(Line line, long now) {
+    private Turn start(Line line, boolean isSpare, long now) {
+        line.onSpareWorkers += isSpare ? 1 : 0;
         KeyQueue queue = line.keys.removeFirst();
-        Turn turn =
-                new Turn(queue, queue.acquire(), line, now, waiting.start(line.name), line.name.waiting.start(line));
+        Turn turn = new Turn(
+                queue, queue.acquire(), line, isSpare, now, waiting.start(line.name), line.name.waiting.start(line));
         running.add(turn);
         update(line);
         return turn;
@@ -152,6 +161,10 @@ final class ReadyKeys {
     void finish(Turn turn, long now) {
         Line line = turn.line();
         running.remove(turn);
+        line.onSpareWorkers -= turn.isSpare() ? 1 : 0;
+        if (turn.head().finished) {
+            line.isQuick = line.id.kind() == Kind.NORMAL && !turn.isSlow(now);
+        }
         waiting.finish(line.name, turn.nameCharge(), now - turn.startNanos());
         line.name.waiting.finish(line, turn.lineCharge(), now - turn.startNanos());
         update(line);

@@ -87,9 +87,18 @@ final class Scheduler {
         if (isReady) {
             boolean joinsRefused =
                     turn.line().id.kind() == Kind.RETRY && turn.head().wasRefused();
-            add(turn.queue(), turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL, !turn.head().finished && !joinsRefused);
+            add(turn.queue(), kindAfter(turn, now), !turn.head().finished && !joinsRefused);
         }
         keysOf(turn.line().id.flow().name()).finish(turn, now);
+    }
+
+    /** A turn that a limit has refused tells nothing about the key's speed. */
+    private static Kind kindAfter(Turn turn, long now) {
+        Kind before = turn.line().id.kind();
+        if (!turn.head().finished) {
+            return before == Kind.SLOW || before == Kind.BURST ? before : Kind.NORMAL;
+        }
+        return turn.isSlow(now) ? Kind.SLOW : Kind.NORMAL;
     }
 
     /** See {@link ReadyKeys#lend}. Only transactional handlers can share a transaction. */

@@ -51,8 +51,8 @@ public record WorkerCounts(int regular, int spare, int external) {
      * that others have crowded out gets all but the last, or it could not keep up with its rows.
      */
     Room forTransactional(int running, int runningOfName, boolean hasSlowRun) {
-        if (hasSlowRun && running >= regular && running < regular + spare - 1 && runningOfName < spare - 1) {
-            return Room.IDLE_OR_QUICK_LINE;
+        if (hasSlowRun && running >= regular && running < regular + spare - 1 && runningOfName < regular + spare / 2) {
+            return runningOfName < spare - 1 ? Room.IDLE_OR_QUICK_LINE : Room.IDLE_LINE;
         }
         return room(running, regular, !hasSlowRun ? 0 : runningOfName == 0 ? spare : spare / 2);
     }

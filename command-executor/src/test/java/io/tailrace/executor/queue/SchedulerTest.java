@@ -58,6 +58,16 @@ class SchedulerTest {
         assertThat(workers.longestWaitOf(new Flow("bill", null))).isZero();
     }
 
+    @Test
+    void quickBacklogLeavesSpareWorkerForOtherTenantsOfNameThatHangs() {
+        workers.add(new Flow("ship", "large"), 100, 1, HANGS);
+        workers.run(200);
+        workers.add(NOISY, 5000, 1, 10);
+        workers.run(200);
+
+        assertThat(workers.longestWaitOf(INNOCENT)).isLessThan(SHORT_WAIT);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 50, 2000, HANGS})
     void backlogOfOneTenantDoesNotHoldUpAnother(int millis) {
@@ -86,11 +96,11 @@ class SchedulerTest {
     }
 
     @Test
-    void quickKeyWithManyRowsDoesNotWaitForAllSlowKeys() {
+    void quickKeyWithManyRowsDoesNotWaitForSlowKeys() {
         workers.add(INNOCENT, 80, 9, 1000);
-        workers.run(25_000);
+        workers.run(25_500);
         List<Row> quick = workers.add(INNOCENT, 1, 50, 1);
-        workers.run(1200);
+        workers.run(100);
 
         assertThat(quick).allMatch(Row::hasStarted);
     }
