@@ -424,7 +424,8 @@ final class ConfigKeys {
             "subscriptions.*.workers",
             ValueType.NUMBER.between(1, 1000),
             4,
-            "How many handlers of this subscription run at the same time for each source. Each worker needs a"
+            "How many handlers of this subscription run at the same time for each source, apart from spare"
+                    + " workers. Each worker needs a"
                     + " database connection.");
     static final RetryKeys SUBSCRIPTION_RETRY =
             retry("subscriptions.*.retry", RetryPolicy.EVENTS, ATTEMPTS_DESCRIPTION, null);
