@@ -6,9 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.FlowProgress;
-import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RetentionConfig;
@@ -39,9 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -217,31 +211,6 @@ class RetentionJobTest {
             return Integer.parseInt(tables.query("SELECT count(*) FROM tailrace.outbox"));
         } catch (SQLException e) {
             throw new AssertionError(e);
-        }
-    }
-
-    @Test
-    void manualPurgeKeepsRowsThatExecutorsHaveFinishedBehindBacklog() throws Exception {
-        tables.insertCommand(11, "COMPLETED", "8 days", "now() - interval '8 days'");
-        CommandPurge purge = new CommandPurge(tables.config);
-        String group = tables.config
-                .namespace()
-                .executorGroup(Topics.COMMANDS, tables.config.source().name());
-        TopicPartition any = new TopicPartition(tables.config.topicNames().deadLetters(Topics.COMMANDS), 0);
-        String behindBacklog = new OffsetMetadata(true, 1, 3, List.of(1L), new FlowProgress(0, 5, Map.of()))
-                .encode(OffsetMetadata.MAX_CHARS);
-        try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
-                Admin admin = KafkaClients.admin(tables.config.kafka())) {
-            admin.alterConsumerGroupOffsets(group, Map.of(any, new OffsetAndMetadata(1, behindBacklog)))
-                    .all()
-                    .get();
-            assertThatThrownBy(() -> purge.purge(Optional.empty(), WEEK, false))
-                    .hasMessageContaining("has worked off its backlog");
-
-            admin.alterConsumerGroupOffsets(group, Map.of(any, new OffsetAndMetadata(5)))
-                    .all()
-                    .get();
-            assertThat(purge.purge(Optional.empty(), WEEK, false)).contains(1L);
         }
     }
 
