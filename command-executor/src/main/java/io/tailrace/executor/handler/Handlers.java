@@ -5,8 +5,10 @@ import io.tailrace.contract.schedule.Schedule;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -97,6 +99,16 @@ public final class Handlers {
         return content.interceptors;
     }
 
+    /** Returns the interceptors of whole runs, outermost first. */
+    public List<RunInterceptor> runInterceptors() {
+        return content.runInterceptors;
+    }
+
+    /** Returns the settings that the handlers declare, by their path in the configuration. */
+    public Map<List<String>, Object> declared() {
+        return Collections.unmodifiableMap(content.declared);
+    }
+
     /** Returns the upcasters for commands. */
     public Upcasters upcasters() {
         return content.upcasters;
@@ -127,6 +139,8 @@ public final class Handlers {
         private final Map<String, Schedule> schedules = new TreeMap<>();
         private Upcasters upcasters = Upcasters.NONE;
         private List<CommandInterceptor> interceptors = List.of();
+        private List<RunInterceptor> runInterceptors = List.of();
+        private final Map<List<String>, Object> declared = new LinkedHashMap<>();
         private EventHandlers events = EventHandlers.NONE;
         private @Nullable PayloadCodec codec;
         private @Nullable Transactions transactions;
@@ -140,6 +154,8 @@ public final class Handlers {
             copy.schedules.putAll(schedules);
             copy.upcasters = upcasters;
             copy.interceptors = interceptors;
+            copy.runInterceptors = runInterceptors;
+            copy.declared.putAll(declared);
             copy.events = events;
             copy.codec = codec;
             copy.transactions = transactions;
@@ -232,6 +248,30 @@ public final class Handlers {
             return this;
         }
 
+        /** Adds an interceptor of whole runs at the position given by {@link RunInterceptor#order}. */
+        public Builder aroundRuns(RunInterceptor interceptor) {
+            runInterceptors = Stream.concat(runInterceptors.stream(), Stream.of(interceptor))
+                    .sorted(Comparator.comparingInt(RunInterceptor::order))
+                    .toList();
+            return this;
+        }
+
+        /**
+         * Declares a setting, which applies unless the configuration has that key.
+         *
+         * @param path the key's segments, such as {@code limits, partner, rate}
+         * @param value a text, or a list of texts
+         * @throws IllegalArgumentException if the key is already declared with another value
+         */
+        public Builder declare(List<String> path, Object value) {
+            Object other = declared.putIfAbsent(List.copyOf(path), value);
+            if (other != null && !other.equals(value)) {
+                throw new IllegalArgumentException("%s is declared as both %s and %s; declare it once"
+                        .formatted(String.join(".", path), other, value));
+            }
+            return this;
+        }
+
         /** Sets the codec for command and event payloads. It takes precedence over a discovered one. */
         public Builder payloadCodec(PayloadCodec payloadCodec) {
             this.codec = payloadCodec;
@@ -244,6 +284,7 @@ public final class Handlers {
             ServiceLoader.load(EventHandler.class, loader).forEach(this::add);
             ServiceLoader.load(CommandInterceptor.class, loader).forEach(this::add);
             ServiceLoader.load(EventInterceptor.class, loader).forEach(this::add);
+            ServiceLoader.load(RunInterceptor.class, loader).forEach(this::aroundRuns);
             ServiceLoader.load(Upcaster.class, loader).forEach(this::add);
             List<PayloadCodec> codecs = new ArrayList<>();
             ServiceLoader.load(PayloadCodec.class, loader).forEach(codecs::add);

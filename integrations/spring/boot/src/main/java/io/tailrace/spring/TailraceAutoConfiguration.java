@@ -37,6 +37,12 @@ import org.springframework.transaction.PlatformTransactionManager;
 public class TailraceAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
+    TailraceDatabase tailraceDatabase(DataSource dataSource, PlatformTransactionManager manager) {
+        return new TailraceDatabase(dataSource, manager);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
     OriginProvider tailraceOrigin(ObjectProvider<OriginConfigurations.OriginDecorator> decorators) {
         OriginProvider origin = () -> Origin.NONE;
         for (var decorator : decorators.orderedStream().toList()) {

@@ -7,6 +7,7 @@ import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.handler.Upcaster;
 import javax.sql.DataSource;
@@ -39,6 +40,7 @@ public class TailraceHandlersAutoConfiguration {
         beans.getBeanProvider(EventHandler.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(CommandInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(EventInterceptor.class).orderedStream().forEach(builder::add);
+        beans.getBeanProvider(RunInterceptor.class).orderedStream().forEach(builder::aroundRuns);
         beans.getBeanProvider(Upcaster.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(Schedule.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(PayloadCodec.class).ifAvailable(builder::payloadCodec);
