@@ -40,15 +40,17 @@ public final class Commands {
     private record ScheduleResult(UUID id, String outcome) {}
 
     private final OriginResolver origins;
+    private final JsonWriter json;
     private final RowBatch.BatchSql insert;
     private final RowBatch.BatchSql schedule;
     private final String cancel;
     private final String reschedule;
     private final String runNow;
 
-    Commands(TableNames tables, OriginResolver origins) {
+    Commands(TableNames tables, OriginResolver origins, JsonWriter json) {
         String schema = TableNames.quoted(tables.schema());
         this.origins = origins;
+        this.json = json;
         this.insert = RowBatch.BatchSql.of(
                 INSERT, schema, tables.qualified(tables.internalCommand()), RowBatch.COLUMNS, RowBatch.VALUES, RUN_AT);
         this.schedule = RowBatch.BatchSql.of(SCHEDULE, schema, RUN_AT, RowBatch.ARGUMENTS);
@@ -88,6 +90,26 @@ public final class Commands {
      */
     public UUID schedule(Connection connection, Command command, Duration delay) throws SQLException {
         return scheduleAll(connection, List.of(command), delay).get(0);
+    }
+
+    /** Schedules an object with {@link TailraceCommand} to run after the commit and returns the command's id. */
+    public UUID schedule(Connection connection, Object command) throws SQLException {
+        return schedule(connection, command(command));
+    }
+
+    /** Schedules an object with {@link TailraceCommand} to run after the delay and returns the command's id. */
+    public UUID schedule(Connection connection, Object command, Duration delay) throws SQLException {
+        return schedule(connection, command(command), delay);
+    }
+
+    /** Schedules an object with {@link TailraceCommand} to run at the given time and returns the command's id. */
+    public UUID schedule(Connection connection, Object command, Instant runAt) throws SQLException {
+        return schedule(connection, command(command), runAt);
+    }
+
+    /** Converts an object with {@link TailraceCommand}, so that it can get a deduplication key or be part of a batch. */
+    public Command command(Object command) {
+        return RowType.toCommand(command, json);
     }
 
     /**

@@ -27,14 +27,16 @@ public final class Outbox {
 
     private final RowBatch.BatchSql statement;
     private final OriginResolver origins;
+    private final JsonWriter json;
 
-    Outbox(TableNames tables, OutboxMode mode, OriginResolver origins) {
+    Outbox(TableNames tables, OutboxMode mode, OriginResolver origins, JsonWriter json) {
         String schema = TableNames.quoted(tables.schema());
         this.statement = mode == OutboxMode.MESSAGE
                 ? RowBatch.BatchSql.of(EMIT, schema, RowBatch.ARGUMENTS)
                 : RowBatch.BatchSql.of(
                         INSERT, schema, tables.qualified(tables.outbox()), RowBatch.COLUMNS, RowBatch.VALUES);
         this.origins = origins;
+        this.json = json;
     }
 
     /**
@@ -51,8 +53,18 @@ public final class Outbox {
         return publishAll(connection, List.of(event)).get(0);
     }
 
+    /** Publishes an object with {@link TailraceEvent} and returns the event's id. */
+    public UUID publish(Connection connection, Object event) throws SQLException {
+        return publish(connection, event(event));
+    }
+
+    /** Converts an object with {@link TailraceEvent}, so that it can get headers or be part of a batch. */
+    public Event event(Object event) {
+        return RowType.toEvent(event, json);
+    }
+
     /**
-     * Writes events as {@link #publish} does, in the order of the list, with one round trip for 5,000 events or 4 MiB. In autocommit mode
+     * Writes events as {@link #publish(Connection, Event)} does, in the order of the list, with one round trip for 5,000 events or 4 MiB. In autocommit mode
      * each round trip commits.
      *
      * @return their ids, in the same order

@@ -16,10 +16,10 @@ public final class TailraceClient {
     private final Schedules schedules;
     private final Inbox inbox;
 
-    private TailraceClient(TableNames tables, OutboxMode mode, OriginProvider provider) {
+    private TailraceClient(TableNames tables, OutboxMode mode, OriginProvider provider, JsonWriter json) {
         OriginResolver origins = new OriginResolver(provider);
-        this.outbox = new Outbox(tables, mode, origins);
-        this.commands = new Commands(tables, origins);
+        this.outbox = new Outbox(tables, mode, origins, json);
+        this.commands = new Commands(tables, origins, json);
         this.schedules = new Schedules(tables);
         this.inbox = new Inbox(tables);
     }
@@ -60,6 +60,10 @@ public final class TailraceClient {
         private TableNames tables = TableNames.DEFAULT;
         private OutboxMode outboxMode = OutboxMode.TABLE;
         private OriginProvider origin = () -> Origin.NONE;
+        private JsonWriter json = payload -> {
+            throw new IllegalStateException("the client has no JSON mapper for " + payload.getClass().getName()
+                    + "; build it with TailraceClient.builder().json(mapper::writeValueAsString)");
+        };
 
         private Builder() {}
 
@@ -84,9 +88,15 @@ public final class TailraceClient {
             return this;
         }
 
+        /** Sets how objects with {@link TailraceEvent} or {@link TailraceCommand} become JSON. Other rows do not need it. */
+        public Builder json(JsonWriter writer) {
+            this.json = writer;
+            return this;
+        }
+
         /** Creates the client. */
         public TailraceClient build() {
-            return new TailraceClient(tables, outboxMode, origin);
+            return new TailraceClient(tables, outboxMode, origin, json);
         }
     }
 }

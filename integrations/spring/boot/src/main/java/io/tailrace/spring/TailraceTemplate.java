@@ -3,7 +3,10 @@ package io.tailrace.spring;
 import io.tailrace.client.Command;
 import io.tailrace.client.CommandChange;
 import io.tailrace.client.Event;
+import io.tailrace.client.RowType;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.client.TailraceCommand;
+import io.tailrace.client.TailraceEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,6 +70,11 @@ public class TailraceTemplate {
         return write(connection -> client.outbox().publish(connection, event));
     }
 
+    /** Publishes an object with {@link TailraceEvent} and returns the event's id. */
+    public UUID publish(Object event) {
+        return publish(event(event));
+    }
+
     /** Schedules the command to run after the commit and returns its id. */
     public UUID schedule(Command command) {
         return write(connection -> client.commands().schedule(connection, command));
@@ -80,6 +88,31 @@ public class TailraceTemplate {
     /** Schedules the command to run at the given time and returns its id. */
     public UUID schedule(Command command, Instant runAt) {
         return write(connection -> client.commands().schedule(connection, command, runAt));
+    }
+
+    /** Schedules an object with {@link TailraceCommand} to run after the commit and returns the command's id. */
+    public UUID schedule(Object command) {
+        return schedule(command(command));
+    }
+
+    /** Schedules an object with {@link TailraceCommand} to run after the delay and returns the command's id. */
+    public UUID schedule(Object command, Duration delay) {
+        return schedule(command(command), delay);
+    }
+
+    /** Schedules an object with {@link TailraceCommand} to run at the given time and returns the command's id. */
+    public UUID schedule(Object command, Instant runAt) {
+        return schedule(command(command), runAt);
+    }
+
+    /** Converts an object with {@link TailraceEvent}, so that it can get headers or be part of a batch. */
+    public Event event(Object event) {
+        return RowType.toEvent(event, this::toJson);
+    }
+
+    /** Converts an object with {@link TailraceCommand}, so that it can get a deduplication key or be part of a batch. */
+    public Command command(Object command) {
+        return RowType.toCommand(command, this::toJson);
     }
 
     /** Publishes the events as one batch and returns their ids in order. */

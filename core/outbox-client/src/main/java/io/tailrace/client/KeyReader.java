@@ -1,0 +1,72 @@
+package io.tailrace.client;
+
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Reads the {@link OrderingKey} of one type's objects. Immutable. */
+final class KeyReader {
+
+    private final String label;
+    private final AccessibleObject member;
+
+    private KeyReader(Class<?> type, String name, AccessibleObject member) {
+        this.label = "the @OrderingKey " + type.getName() + "." + name;
+        this.member = member;
+        if (member instanceof Method method && (method.getParameterCount() > 0 || method.getReturnType() == void.class)) {
+            throw new IllegalArgumentException(label + " must have no parameters and return the key");
+        }
+        if (!member.trySetAccessible()) {
+            throw new IllegalArgumentException(label + " is not accessible; open its package in module-info.java");
+        }
+    }
+
+    static Optional<KeyReader> of(Class<?> type) {
+        Map<String, AccessibleObject> members = new TreeMap<>();
+        collect(type, members);
+        if (members.size() > 1) {
+            throw new IllegalArgumentException("%s has @OrderingKey on %s; keep one, or annotate a method that combines them"
+                    .formatted(type.getName(), String.join(" and ", members.keySet())));
+        }
+        return members.entrySet().stream().findFirst().map(only -> new KeyReader(type, only.getKey(), only.getValue()));
+    }
+
+    /** A record component's annotation is on both its accessor and its field, so members count by name. */
+    private static void collect(Class<?> type, Map<String, AccessibleObject> members) {
+        for (Method method : type.getDeclaredMethods()) {
+            if (method.isAnnotationPresent(OrderingKey.class)) {
+                members.putIfAbsent(method.getName(), method);
+            }
+        }
+        for (Field field : type.getDeclaredFields()) {
+            if (field.isAnnotationPresent(OrderingKey.class)) {
+                members.putIfAbsent(field.getName(), field);
+            }
+        }
+        Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .forEach(parent -> collect(parent, members));
+    }
+
+    String read(Object payload) {
+        Object value;
+        try {
+            value = member instanceof Method method ? method.invoke(payload) : ((Field) member).get(payload);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalArgumentException(label + " cannot be read", e);
+        }
+        if (value == null) {
+            throw new IllegalArgumentException(label + " is null, so the row would be unordered; set it first");
+        }
+        String key = value.toString();
+        // Object.toString() may differ between equal keys, which would lose their order.
+        if (key.startsWith(value.getClass().getName() + "@")) {
+            throw new IllegalArgumentException("%s is a %s, which has no toString(); use a text, a number or a UUID"
+                    .formatted(label, value.getClass().getTypeName()));
+        }
+        return key;
+    }
+}
