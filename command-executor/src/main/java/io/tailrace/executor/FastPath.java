@@ -12,7 +12,6 @@ import io.tailrace.executor.claim.OutboxReader;
 import io.tailrace.executor.claim.OutboxReader.OutboxEntry;
 import io.tailrace.executor.claim.PauseTable;
 import io.tailrace.executor.claim.PauseTable.PauseEntry;
-import io.tailrace.executor.connection.ManagedConnection;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.limit.LimitRules;
@@ -22,6 +21,7 @@ import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.SingleRowRunner;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -223,12 +223,19 @@ public final class FastPath implements AutoCloseable {
             if (manager.isEmpty()) {
                 return withConnection(connections, run);
             }
-            try (Connection managed = ManagedConnection.open(manager.get(), connections)) {
-                return run.apply(managed);
-            }
+            Optional<OutboxEntry> loaded = withConnection(connections, connection -> outbox.find(connection, id));
+            return loaded.isPresent()
+                    ? runManaged(manager.get(), connections, loaded.get())
+                    : withOutcome(id, Outcome.NOT_FOUND);
         } catch (SQLException e) {
             return failed(id, e);
         }
+    }
+
+    private Dispatched runManaged(Transactions manager, DataSource connections, OutboxEntry event) throws SQLException {
+        return HeadersColumn.parse(event.content().headersJson()).problems().isEmpty()
+                ? toDispatched(event.id(), runner.runManaged(manager, connections, request(event)))
+                : withOutcome(event.id(), Outcome.NOT_TAKEN);
     }
 
     /** Builds the same request as a first delivery through Kafka. */

@@ -4,6 +4,7 @@ import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import java.sql.SQLException;
+import java.sql.SQLTransientException;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,19 @@ public enum HandlerErrorKind {
     public static boolean requiresNewConnection(Throwable thrown) {
         return findSqlCause(thrown, error -> "0A000".equals(error.getSQLState()))
                 .isPresent();
+    }
+
+    /**
+     * Returns whether a transaction could not begin or claim because of the server, the login or an exhausted pool, and not
+     * because of one row's tenant.
+     */
+    public static boolean concernsAllRows(SQLException thrown) {
+        return of(thrown) != FAILURE
+                || findSqlCause(
+                                thrown,
+                                error -> error instanceof SQLTransientException
+                                        || String.valueOf(error.getSQLState()).matches(READ_ONLY + "|28..."))
+                        .isPresent();
     }
 
     /** Returns whether a disk is full. That may be a single tablespace, which a check on another connection misses. */

@@ -26,11 +26,13 @@ final class ExternalRunner {
     private final WorkerContext context;
     private final HandlerInvoker invoker;
     private final RowStamper stamper;
+    private final RunChain chain;
 
     ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper stamper) {
         this.context = context;
         this.invoker = invoker;
         this.stamper = stamper;
+        this.chain = new RunChain(context.channel());
     }
 
     /** Commits the claim's transaction. */
@@ -45,7 +47,10 @@ final class ExternalRunner {
     void call(ClaimState state, Runnable onEntry) {
         ExternalRun run = state.require(ClaimState.Leased.class).run();
         try {
-            state.recordCall(failureOfCall(run, state.conflicts(), onEntry));
+            state.recordCall(chain.around(
+                    run.claim,
+                    run.decision.handler(),
+                    refusal -> failureOfCall(run, state.conflicts(), onEntry, refusal)));
         } catch (RuntimeException | Error bug) {
             // The effect may have happened, so the lease is left to expire, which uses an attempt.
             state.dropLease();
@@ -53,11 +58,12 @@ final class ExternalRunner {
         }
     }
 
-    private @Nullable RowDecision failureOfCall(ExternalRun run, int conflicts, Runnable onEntry) {
+    private @Nullable RowDecision failureOfCall(
+            ExternalRun run, int conflicts, Runnable onEntry, @Nullable HandlerOutcome refusal) {
         Channel channel = context.channel();
         ExternalHandler handler = (ExternalHandler) run.decision.handler();
         Duration timeout = handler.timeout().orElse(channel.config().handlerTimeout());
-        HandlerOutcome outcome = invoker.callExternal(handler, run, timeout, onEntry);
+        HandlerOutcome outcome = refusal != null ? refusal : invoker.callExternal(handler, run, timeout, onEntry);
         if (outcome.isSuccess()) {
             return null;
         }

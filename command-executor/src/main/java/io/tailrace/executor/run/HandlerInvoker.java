@@ -123,10 +123,7 @@ public final class HandlerInvoker {
                 // An Error too: one row must not end the worker's thread.
                 thrown = e;
             } finally {
-                MDC.clear();
-                if (callerMdc != null) {
-                    MDC.setContextMap(callerMdc);
-                }
+                restoreMdc(callerMdc);
             }
             return new HandlerOutcome(
                     result, thrown, abortReason, started, interrupted && abortReason == AbortReason.NONE);
@@ -188,8 +185,18 @@ public final class HandlerInvoker {
         }
     }
 
-    private static void fillMdc(HandlerContext context) {
+    static void restoreMdc(@Nullable Map<String, String> earlier) {
         MDC.clear();
+        if (earlier != null) {
+            MDC.setContextMap(earlier);
+        }
+    }
+
+    private void fillMdc(HandlerContext context) {
+        // Otherwise RunChain has cleared it, and the entries are the interceptors'.
+        if (channel.handlers().handlers().runInterceptors().isEmpty()) {
+            MDC.clear();
+        }
         putMdc("rowId", context.id().toString());
         putMdc("name", context.name());
         putMdc("key", context.orderingKey().orElse(null));

@@ -19,6 +19,17 @@ record HandlerOutcome(
         boolean started,
         boolean interruptedExternally) {
 
+    /** A failure that kept the handler from being called. An interrupt there comes from the executor's stop. */
+    static HandlerOutcome refused(Throwable cause) {
+        boolean interrupted = Thread.interrupted() || cause instanceof InterruptedException;
+        return new HandlerOutcome(
+                null,
+                cause,
+                interrupted ? HandlerWatchdog.AbortReason.STOP : HandlerWatchdog.AbortReason.NONE,
+                false,
+                interrupted);
+    }
+
     boolean isTimeout() {
         return abortReason == HandlerWatchdog.AbortReason.TIMEOUT
                 || thrown instanceof NoAnswer

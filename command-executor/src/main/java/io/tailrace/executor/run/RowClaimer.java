@@ -67,7 +67,12 @@ final class RowClaimer {
     }
 
     /** A claim in an open transaction, and the next action for its row. */
-    record Claimed(Claim claim, RowDecision decision) {}
+    record Claimed(Claim claim, RowDecision decision) {
+        /** The decision of a claim that is known to run its handler. */
+        RowDecision.RunHandler run() {
+            return (RowDecision.RunHandler) decision;
+        }
+    }
 
     Claimed claim(Connection connection, RowTask task, Admission admission) throws SQLException {
         Claim claim = lock(connection, task);

@@ -42,6 +42,7 @@ public final class RowWorker {
     private final HandlerInvoker invoker;
     private final RowStamper stamper;
     private final ExternalRunner external;
+    private final RunChain chain;
 
     /** There are more external workers than connections, and they must not take those of the transactional ones. */
     private final Semaphore externalConnections;
@@ -50,6 +51,7 @@ public final class RowWorker {
         this.context = context;
         this.channel = context.channel();
         this.invoker = new HandlerInvoker(channel, watchdog, context.metrics()::recordDuration);
+        this.chain = new RunChain(channel);
         this.claimer = new RowClaimer(context);
         this.stamper = new RowStamper(context);
         this.shared = new SharedTransactionRunner(context, invoker);
@@ -71,6 +73,11 @@ public final class RowWorker {
     }
 
     private Duration runBatch(KeyBatch batch) {
+        Optional<Transactions> manager = channel.handlers().handlers().transactions();
+        if (manager.isPresent() && !chain.isEmpty() && !batch.isExternal()) {
+            new InterceptedRunner(context, manager.get(), chain, claimer, this).run(batch);
+            return batch.delay();
+        }
         if (!(batch.state().phase() instanceof ClaimState.WithLease)) {
             withConnection(batch, this::processAll);
             // After a backoff the commit of a lease is in doubt, so its handler must not run.
@@ -114,67 +121,91 @@ public final class RowWorker {
     }
 
     private void process(Connection connection, KeyBatch batch) throws SQLException {
+        claimToRun(connection, batch)
+                .ifPresent(claimed -> chain.around(
+                        claimed.claim(),
+                        claimed.run().handler(),
+                        refusal -> runHandler(connection, batch, claimed, refusal)));
+    }
+
+    /** Returns the claim if a transactional handler is to run, and otherwise carries out the decision. */
+    Optional<RowClaimer.Claimed> claimToRun(Connection connection, KeyBatch batch) throws SQLException {
         RowClaimer.Claimed claimed = claimer.claim(connection, batch.current(), batch.admission());
+        Claim claim = claimed.claim();
         if (claimed.decision() instanceof RowDecision.Readmit) {
             connection.rollback();
-            return;
-        }
-        Claim claim = claimed.claim();
-        if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
+        } else if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
             stamper.stamp(connection, batch, claim, claimed.decision());
-            return;
-        }
-        boolean isExternal = run.handler() instanceof ExternalHandler;
-        if (isExternal != batch.isExternal()) {
+        } else if ((run.handler() instanceof ExternalHandler) != batch.isExternal()) {
             // The record has another name than its row, and so has reached the wrong kind of worker.
             connection.rollback();
             batch.current().correctFlow(RowClaimer.flowOf(claim));
-            return;
-        }
-        context.metrics().recordDueLag(claim.requireRow().lagMillis());
-        if (isExternal) {
+        } else if (batch.isExternal()) {
+            context.metrics().recordDueLag(claim.requireRow().lagMillis());
             external.lease(connection, batch, claim, run);
-            return;
+        } else {
+            return Optional.of(claimed);
         }
+        return Optional.empty();
+    }
+
+    /** See {@link RunChain.Attempt#run}. */
+    @Nullable
+    RowDecision runHandler(
+            Connection connection, KeyBatch batch, RowClaimer.Claimed claimed, @Nullable HandlerOutcome refusal) {
+        Claim claim = claimed.claim();
+        RowDecision.RunHandler run = claimed.run();
+        context.metrics().recordDueLag(claim.requireRow().lagMillis());
         if (!batch.mayRun()) {
-            claimAgain(connection, batch, new RowDecision.ClaimAgain(BackoffReason.LOST));
-            return;
+            return claimAgain(connection, batch, new RowDecision.ClaimAgain(BackoffReason.LOST));
         }
-        HandlerOutcome outcome =
-                invoker.call(run.handler(), connection, claim, channel.config().handlerTimeout(), batch::startRun);
+        HandlerOutcome outcome = refusal != null
+                ? refusal
+                : invoker.call(
+                        run.handler(), connection, claim, channel.config().handlerTimeout(), batch::startRun);
         if (outcome.isSuccess()) {
-            complete(connection, batch, claim, run);
-            return;
+            return complete(connection, batch, claim, run);
         }
         boolean stale = outcome.thrown() != null && HandlerErrorKind.requiresNewConnection(outcome.thrown());
         if (stale && ManagedConnection.isManaged(connection)) {
             // The rollback returns it to an unknown pool, which replaces only broken connections.
-            connection.abort(Runnable::run);
+            abort(connection);
         }
-        fail(connection, batch, claim, outcome, run.probe());
+        RowDecision decision = fail(connection, batch, claim, outcome, run.probe());
         if (stale && !ManagedConnection.isManaged(connection)) {
             context.pool().evictConnection(connection);
+        }
+        return decision;
+    }
+
+    private static void abort(Connection connection) {
+        try {
+            connection.abort(Runnable::run);
+        } catch (SQLException e) {
+            LOG.debug("The connection is already closed", e);
         }
     }
 
     /** The handler's writes and the completion commit together or not at all. */
-    private void complete(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler run) {
+    private @Nullable RowDecision complete(
+            Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler run) {
         RowTask task = batch.current();
         try {
-            if (!stamper.complete(connection, batch, claim, run)) {
-                claimAgain(connection, batch, channel.policy(claim, task).claimLost(null));
-            }
+            return stamper.complete(connection, batch, claim, run)
+                    ? null
+                    : claimAgain(connection, batch, channel.policy(claim, task).claimLost(null));
         } catch (SQLException thrown) {
             SQLException error = withSqlState(connection, thrown);
             // Before the outage check: this transaction may hold the resource that the server lacks.
             rollback(connection);
             FailurePolicy policy = channel.policy(claim, task);
-            claimAgain(connection, batch, isOutage(error, policy) ? OUTAGE : policy.afterCommitFailure(error));
+            return claimAgain(connection, batch, isOutage(error, policy) ? OUTAGE : policy.afterCommitFailure(error));
         }
     }
 
     /** Rolls back the handler's writes and stamps the failure, if possible in the same transaction. */
-    private void fail(Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, boolean probe) {
+    private RowDecision fail(
+            Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, boolean probe) {
         RowTask task = batch.current();
         SQLException rollbackError = undoHandler(connection, channel.table(), outcome);
         FailurePolicy policy = channel.policy(claim, task);
@@ -188,12 +219,12 @@ public final class RowWorker {
         if (undone && !(decision instanceof RowDecision.ClaimAgain)) {
             try {
                 stamper.stamp(connection, batch, claim, decision);
-                return;
+                return decision;
             } catch (SQLException error) {
                 LOG.debug("Storing a row's outcome failed; retrying in a new transaction: {}", task.record(), error);
             }
         }
-        claimAgain(connection, batch, decision);
+        return claimAgain(connection, batch, decision);
     }
 
     /** Returns whether a database-wide outage caused the error. If so, the workers pause until it ends. */
@@ -202,7 +233,7 @@ public final class RowWorker {
     }
 
     /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
-    private void claimAgain(Connection connection, KeyBatch batch, RowDecision decision) {
+    private RowDecision claimAgain(Connection connection, KeyBatch batch, RowDecision decision) {
         rollback(connection);
         if (decision instanceof RowDecision.ClaimAgain repeat) {
             claimer.refundIfConnected(connection, batch.current());
@@ -211,6 +242,7 @@ public final class RowWorker {
             batch.state().postponeStamp(decision);
             batch.backOff(BackoffReason.LOST);
         }
+        return decision;
     }
 
     private interface BatchAction {
@@ -246,9 +278,14 @@ public final class RowWorker {
         try (connection) {
             action.run(connection, batch);
         } catch (SQLException error) {
-            batch.discardUnreported();
-            backOff(batch, error);
+            discard(batch, error);
         }
+    }
+
+    /** Forgets what may not be durable after an error of the database, and backs off. */
+    void discard(KeyBatch batch, SQLException error) {
+        batch.discardUnreported();
+        backOff(batch, error);
     }
 
     /** A claim, a stamp or a commit has failed. That uses no attempt. */

@@ -1,10 +1,12 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.SharedClaim;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.KeyQueue;
@@ -48,6 +50,7 @@ final class SharedTransactionRunner {
     private final WorkerContext context;
     private final HandlerInvoker invoker;
     private final ChannelHandlers handlers;
+    private final RunChain chain;
     private final Duration timeout;
     private final boolean enabled;
 
@@ -59,11 +62,13 @@ final class SharedTransactionRunner {
     SharedTransactionRunner(WorkerContext context, HandlerInvoker invoker) {
         this.context = context;
         this.invoker = invoker;
+        this.chain = new RunChain(context.channel());
         this.handlers = context.channel().handlers();
         this.timeout = Collections.min(
                 List.of(HANDLER_TIMEOUT, context.channel().config().handlerTimeout()));
         this.enabled = handlers.isCommands()
                 && handlers.handlers().transactions().isEmpty()
+                && handlers.handlers().runInterceptors().stream().allMatch(RunInterceptor::allowsSharedTransaction)
                 && handlers.interceptors().stream().allMatch(CommandInterceptor::allowsSharedTransaction);
     }
 
@@ -123,13 +128,21 @@ final class SharedTransactionRunner {
             if (FailurePolicy.ifMalformed(claim.requireRow()).isPresent()
                     || !permit.covers(RowClaimer.flowOf(claim))
                     || !permit.isValid()
-                    || !invoker.call(handler, connection, claim, timeout, permit::start)
-                            .isSuccess()) {
+                    || !succeeds(handler, connection, claim, permit)) {
                 return false;
             }
             ran.put(task, claim);
         }
         return true;
+    }
+
+    private boolean succeeds(CommandHandler handler, Connection connection, Claim claim, Permit permit) {
+        RunChain.Attempt attempt = refusal -> refusal == null
+                        && invoker.call(handler, connection, claim, timeout, permit::start)
+                                .isSuccess()
+                ? null
+                : new RowDecision.Readmit();
+        return chain.around(claim, handler, attempt) == null;
     }
 
     private void onCommitted(RowTask task, Claim claim) {

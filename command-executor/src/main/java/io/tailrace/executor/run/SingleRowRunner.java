@@ -6,13 +6,18 @@ import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.connection.HandlerErrorKind;
+import io.tailrace.executor.connection.ManagedConnection;
 import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +74,41 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
         return new RunResult(claim, claim.verdict() == Claim.Verdict.RUN ? runHandler(connection, claim) : null);
     }
 
+    /**
+     * Runs the first attempt of an event in a new transaction of the application, which begins inside the run interceptors.
+     *
+     * @param request its headers must be well-formed, and it must have a handler
+     * @throws SQLException if an interceptor, the beginning of the transaction or the claim fails
+     */
+    public RunResult runManaged(Transactions manager, DataSource pool, ClaimRequest request) throws SQLException {
+        AtomicReference<RunResult> result = new AtomicReference<>();
+        AtomicReference<SQLException> failure = new AtomicReference<>();
+        new RunChain(channel).around(RunDetails.expectedFrom(channel, request).orElseThrow(), refusal -> {
+            try (Connection connection = begin(manager, pool, refusal)) {
+                RunResult run = run(connection, request);
+                result.set(run);
+                return run.claim().verdict() == Claim.Verdict.RUN ? run.decision() : RunChain.SKIPPED;
+            } catch (SQLException e) {
+                failure.set(e);
+                return RunChain.SKIPPED;
+            }
+        });
+        return Optional.ofNullable(result.get()).orElseThrow(() -> Objects.requireNonNull(failure.get()));
+    }
+
+    private static Connection begin(Transactions manager, DataSource pool, @Nullable HandlerOutcome refusal)
+            throws SQLException {
+        if (refusal == null) {
+            return ManagedConnection.open(manager, pool);
+        }
+        if (refusal.interruptedExternally()) {
+            Thread.currentThread().interrupt();
+        }
+        // The exception's message may contain secrets.
+        throw new SQLException("a RunInterceptor threw "
+                + Objects.requireNonNull(refusal.thrown()).getClass().getName());
+    }
+
     /** Stamps the run in the same transaction, if it was unsuccessful. */
     public void stamp(Connection connection, RunResult result) throws SQLException {
         Claim claim = result.claim();
@@ -92,8 +132,18 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                     ? policy(claim).handlerMissing(false, "no handler is registered for " + claim.name())
                     : policy(claim).eventHandlerMissing();
         }
-        HandlerOutcome outcome =
-                invoker.call(handler.get(), connection, claim, channel.config().handlerTimeout(), () -> {});
+        // A managed transaction has begun inside the interceptors.
+        return ManagedConnection.isManaged(connection)
+                ? attempt(connection, claim, handler.get(), null)
+                : new RunChain(channel)
+                        .around(claim, handler.get(), refusal -> attempt(connection, claim, handler.get(), refusal));
+    }
+
+    private @Nullable RowDecision attempt(
+            Connection connection, Claim claim, CommandHandler handler, @Nullable HandlerOutcome refusal) {
+        HandlerOutcome outcome = refusal != null
+                ? refusal
+                : invoker.call(handler, connection, claim, channel.config().handlerTimeout(), () -> {});
         try {
             return outcome.isSuccess()
                     ? complete(connection, claim, outcome)

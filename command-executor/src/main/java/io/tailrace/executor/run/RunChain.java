@@ -1,0 +1,150 @@
+package io.tailrace.executor.run;
+
+import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.RunInterceptor;
+import io.tailrace.executor.handler.RunOutcome;
+import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
+
+/** Calls the application's {@link RunInterceptor}s around one attempt, and ensures that the attempt ends once. Immutable. */
+final class RunChain {
+    /** What an attempt returns if its row did not run. */
+    static final RowDecision SKIPPED = new RowDecision.Report();
+
+    private static final Logger LOG = LoggerFactory.getLogger(RunChain.class);
+
+    private final Channel channel;
+    private final List<RunInterceptor> interceptors;
+
+    /** Runs a handler and ends its transaction. */
+    @FunctionalInterface
+    interface Attempt {
+        /**
+         * Returns what becomes of the row; null if it has completed.
+         *
+         * @param refusal the failure of an interceptor, which takes the place of the handler's call; usually null
+         */
+        @Nullable
+        RowDecision run(@Nullable HandlerOutcome refusal);
+    }
+
+    RunChain(Channel channel) {
+        this.channel = channel;
+        this.interceptors = channel.handlers().handlers().runInterceptors();
+    }
+
+    boolean isEmpty() {
+        return interceptors.isEmpty();
+    }
+
+    @Nullable
+    RowDecision around(Claim claim, CommandHandler handler, Attempt attempt) {
+        return isEmpty() ? attempt.run(null) : around(RunDetails.of(channel, claim, handler), attempt);
+    }
+
+    @Nullable
+    RowDecision around(RunDetails run, Attempt attempt) {
+        Call call = new Call(run, attempt);
+        Map<String, String> callerMdc = MDC.getCopyOfContextMap();
+        try {
+            MDC.clear();
+            call.enter(0);
+        } finally {
+            HandlerInvoker.restoreMdc(callerMdc);
+        }
+        if (call.bug != null) {
+            throw new IllegalStateException("the executor failed during a run: " + run, call.bug);
+        }
+        return call.decision;
+    }
+
+    private static RunOutcome outcomeOf(@Nullable RowDecision decision) {
+        if (decision == null) {
+            return RunOutcome.COMPLETED;
+        }
+        if (decision.equals(SKIPPED)) {
+            return RunOutcome.SKIPPED;
+        }
+        RunOutcome.Status status = RunOutcome.Status.POSTPONED;
+        if (decision instanceof RowDecision.MarkDead) {
+            status = RunOutcome.Status.DEAD;
+        } else if (decision instanceof RowDecision.Wait wait && wait.attemptsUsed() > 0) {
+            status = RunOutcome.Status.FAILED;
+        }
+        return new RunOutcome(
+                status,
+                Optional.ofNullable(decision.errorDetails()).map(error -> error.errorClass() + ": " + error.message()));
+    }
+
+    /** One pass through the chain, on one thread. */
+    private final class Call {
+        private final RunDetails run;
+        private final Attempt attempt;
+        private final Thread thread = Thread.currentThread();
+
+        private int entered = -1;
+        private boolean ended;
+        private @Nullable RowDecision decision;
+
+        /** Kept from the interceptors, which might swallow it. */
+        private @Nullable Throwable bug;
+
+        Call(RunDetails run, Attempt attempt) {
+            this.run = run;
+            this.attempt = attempt;
+        }
+
+        RunOutcome enter(int index) {
+            if (!Thread.currentThread().equals(thread) || ended || index <= entered) {
+                throw new IllegalStateException("a RunInterceptor must call next.proceed() once, on its own thread");
+            }
+            entered = index;
+            if (index == interceptors.size()) {
+                end(null);
+            } else {
+                intercept(interceptors.get(index), index);
+            }
+            return outcomeOf(decision);
+        }
+
+        private void intercept(RunInterceptor interceptor, int index) {
+            String name = interceptor.getClass().getName();
+            try {
+                interceptor.around(run, () -> enter(index + 1));
+                if (!ended) {
+                    throw new IllegalStateException(
+                            name + " returned without calling next.proceed(); call it, or throw");
+                }
+            } catch (Throwable e) {
+                if (ended) {
+                    // The exception's message may contain secrets.
+                    LOG.warn(
+                            "{} threw {} after the run had ended; the run's outcome stands: {}",
+                            name,
+                            e.getClass().getName(),
+                            run);
+                } else {
+                    end(HandlerOutcome.refused(e));
+                }
+            }
+        }
+
+        private void end(@Nullable HandlerOutcome refusal) {
+            ended = true;
+            try {
+                decision = attempt.run(refusal);
+            } catch (RuntimeException | Error e) {
+                bug = e;
+                decision = new RowDecision.ClaimAgain(BackoffReason.LOST);
+            }
+        }
+    }
+}
