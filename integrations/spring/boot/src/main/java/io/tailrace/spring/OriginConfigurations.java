@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -62,6 +63,26 @@ final class OriginConfigurations {
             return text.length() <= maxLength
                     && text.indexOf('\0') < 0
                     && StandardCharsets.UTF_8.newEncoder().canEncode(text);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnBean(TenantHolder.class)
+    static class FromTenant {
+        /** Overrides a running handler's tenant, because a job may work for each tenant in turn. */
+        @Bean
+        @Order(4)
+        OriginDecorator tailraceTenantOrigin(TenantHolder holder) {
+            return inner -> () -> {
+                Origin origin = inner.current();
+                return new Origin(
+                        holder.get(),
+                        origin.userId(),
+                        origin.userRoles(),
+                        origin.correlationId(),
+                        origin.causationId(),
+                        origin.traceparent());
+            };
         }
     }
 

@@ -30,6 +30,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 @Import({
     OriginConfigurations.FromSecurity.class,
     OriginConfigurations.FromHandler.class,
+    OriginConfigurations.FromTenant.class,
     OriginConfigurations.FromTracer.class,
     PayloadWriterConfigurations.Jackson3.class,
     PayloadWriterConfigurations.Jackson2.class

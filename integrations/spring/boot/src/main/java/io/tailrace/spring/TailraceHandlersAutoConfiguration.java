@@ -24,7 +24,13 @@ import org.springframework.transaction.PlatformTransactionManager;
 @AutoConfiguration(after = TailraceAutoConfiguration.class)
 @ConditionalOnClass(Handlers.class)
 @ConditionalOnBean(TailraceTemplate.class)
-@Import({PayloadCodecConfigurations.Jackson3.class, PayloadCodecConfigurations.Jackson2.class})
+@Import({
+    PayloadCodecConfigurations.Jackson3.class,
+    PayloadCodecConfigurations.Jackson2.class,
+    RunContextConfigurations.Tenant.class,
+    RunContextConfigurations.MissingTenant.class,
+    RunContextConfigurations.User.class
+})
 public class TailraceHandlersAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(Transactions.class)
@@ -36,7 +42,10 @@ public class TailraceHandlersAutoConfiguration {
     @ConditionalOnMissingBean
     Handlers tailraceHandlers(ListableBeanFactory beans, Transactions transactions) {
         Handlers.Builder builder = Handlers.builder().transactions(transactions);
-        beans.getBeanProvider(CommandHandler.class).orderedStream().forEach(builder::add);
+        beans.getBeanProvider(CommandHandler.class)
+                .orderedStream()
+                .map(ProxiedHandlers::adapt)
+                .forEach(builder::add);
         beans.getBeanProvider(EventHandler.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(CommandInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(EventInterceptor.class).orderedStream().forEach(builder::add);

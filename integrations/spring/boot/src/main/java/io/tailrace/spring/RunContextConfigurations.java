@@ -1,0 +1,144 @@
+package io.tailrace.spring;
+
+import io.tailrace.contract.record.Origin;
+import io.tailrace.executor.handler.MethodHandler;
+import io.tailrace.executor.handler.RunInfo;
+import io.tailrace.executor.handler.RunInterceptor;
+import jakarta.persistence.EntityManagerFactory;
+import java.util.Objects;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.core.authority.AuthorityUtils;
+import org.springframework.security.core.context.SecurityContext;
+import org.springframework.security.core.context.SecurityContextHolder;
+
+/** Spring configurations that give a handler's thread the tenant and the user of its row. */
+final class RunContextConfigurations {
+    private static final System.Logger LOG = System.getLogger(RunContextConfigurations.class.getName());
+
+    private RunContextConfigurations() {}
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnBean(TenantHolder.class)
+    static class Tenant {
+        @Bean
+        RunInterceptor tailraceTenantRestorer(TenantHolder holder) {
+            return new TenantRestorer(holder);
+        }
+    }
+
+    private record TenantRestorer(TenantHolder holder) implements RunInterceptor {
+        @Override
+        public void around(RunInfo run, Next next) {
+            // In a test and on the fast path, the thread is the application's.
+            String earlier = holder.get();
+            try {
+                holder.set(run.origin().tenantId());
+                next.proceed();
+            } finally {
+                holder.set(earlier);
+            }
+        }
+
+        @Override
+        public int order() {
+            return -200;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(EntityManagerFactory.class)
+    @ConditionalOnMissingBean(TenantHolder.class)
+    static class MissingTenant {
+        @Bean
+        SmartInitializingSingleton tailraceTenantCheck(
+                ObjectProvider<EntityManagerFactory> factories, ObjectProvider<RunInterceptor> interceptors) {
+            return () -> {
+                if (factories.stream().anyMatch(MissingTenant::resolvesTenants)
+                        && interceptors.stream().allMatch(MissingTenant::isBuiltIn)) {
+                    LOG.log(
+                            System.Logger.Level.WARNING,
+                            "Hibernate resolves tenants, but handlers will not run for the tenant of their row: Hibernate asks"
+                                    + " before a handler or its CommandInterceptor is called. Declare a bean of the type "
+                                    + TenantHolder.class.getName());
+                }
+            };
+        }
+
+        /** Hibernate also finds a resolver that is only a bean, so its own options are asked. It is not a dependency. */
+        private static boolean resolvesTenants(EntityManagerFactory factory) {
+            try {
+                Class<?> type = Class.forName("org.hibernate.engine.spi.SessionFactoryImplementor");
+                return type.getMethod("getCurrentTenantIdentifierResolver").invoke(factory.unwrap(type)) != null;
+            } catch (ReflectiveOperationException | RuntimeException otherProvider) {
+                return false;
+            }
+        }
+
+        private static boolean isBuiltIn(RunInterceptor interceptor) {
+            return interceptor.getClass().getName().startsWith("io.tailrace.");
+        }
+    }
+
+    /** The values of {@code tailrace.restore-user}. */
+    enum RestoreUser {
+        METHODS,
+        ALL,
+        NONE
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(SecurityContextHolder.class)
+    static class User {
+        @Bean
+        RunInterceptor tailraceUserRestorer(Environment environment) {
+            return new UserRestorer(Binder.get(environment)
+                    .bind("tailrace.restore-user", RestoreUser.class)
+                    .orElse(RestoreUser.METHODS));
+        }
+    }
+
+    private record UserRestorer(RestoreUser scope) implements RunInterceptor {
+        @Override
+        public void around(RunInfo run, Next next) {
+            if (scope == RestoreUser.NONE
+                    || (scope == RestoreUser.METHODS && !(run.handler() instanceof MethodHandler))) {
+                next.proceed();
+                return;
+            }
+            SecurityContext earlier = SecurityContextHolder.getContext();
+            try {
+                SecurityContextHolder.setContext(contextOf(run.origin()));
+                next.proceed();
+            } finally {
+                SecurityContextHolder.setContext(earlier);
+            }
+        }
+
+        /** A row may have roles without a user, whose name was too long to store. */
+        private static SecurityContext contextOf(Origin origin) {
+            SecurityContext context = SecurityContextHolder.createEmptyContext();
+            if (origin.userId() != null || origin.userRoles() != null) {
+                context.setAuthentication(UsernamePasswordAuthenticationToken.authenticated(
+                        Objects.requireNonNullElse(origin.userId(), ""),
+                        null,
+                        AuthorityUtils.commaSeparatedStringToAuthorityList(
+                                Objects.requireNonNullElse(origin.userRoles(), ""))));
+            }
+            return context;
+        }
+
+        @Override
+        public int order() {
+            return -100;
+        }
+    }
+}
