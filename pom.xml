@@ -27,6 +27,7 @@
     <module>integrations/bom</module>
     <module>integrations/jackson3</module>
     <module>integrations/testing</module>
+    <module>integrations/testing-postgres</module>
     <module>integrations/console</module>
     <module>integrations/runtime</module>
     <module>integrations/connect</module>
@@ -35,6 +36,7 @@
     <module>integrations/spring/boot3</module>
     <module>integrations/spring/starter</module>
     <module>integrations/spring/starter-executor</module>
+    <module>integrations/spring/starter-test</module>
     <module>verification/local-servers</module>
     <module>verification/test-kit</module>
     <module>verification/proof</module>

@@ -62,7 +62,7 @@ class ArchitectureTest {
             Map.entry("router", Set.of("contract", "broker")),
             Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("jackson3", Set.of("executor")),
-            Map.entry("testing", Set.of("contract", "client", "executor")),
+            Map.entry("testing", Set.of("contract", "client", "schema", "executor", "embedded")),
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
             Map.entry("console", Set.of("contract", "operations")),
             Map.entry("runtime", Set.of("contract", "client", "broker", "engine", "router", "executor", "operations")),
