@@ -10,6 +10,7 @@ import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.Upcaster;
+import io.tailrace.executor.method.AnnotatedHandlers;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,6 +45,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
     private static final List<Class<?>> SERVICES = List.of(
             CommandHandler.class,
             EventHandler.class,
+            AnnotatedHandlers.class,
             CommandInterceptor.class,
             EventInterceptor.class,
             Upcaster.class,

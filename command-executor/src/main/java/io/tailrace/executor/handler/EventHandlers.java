@@ -99,7 +99,7 @@ public final class EventHandlers {
     }
 
     EventHandlers with(EventHandler handler) {
-        String className = handler.getClass().getName();
+        String className = MethodAdapter.describe(handler);
         String subscription = handler.subscription();
         if (!Topics.isSubscriptionName(subscription)) {
             throw new IllegalArgumentException(
@@ -113,12 +113,13 @@ public final class EventHandlers {
         Map<String, List<Ranged>> byPattern = new HashMap<>(bySubscription.getOrDefault(subscription, Map.of()));
         for (String pattern : patterns) {
             validatePattern(pattern, versioned);
+            refuseHiddenMethod(pattern, versioned);
             List<Ranged> registered = new ArrayList<>(byPattern.getOrDefault(pattern, List.of()));
             for (Ranged other : registered) {
                 if (other.overlaps(versioned)) {
                     throw new IllegalArgumentException(
                             "both %s and %s handle '%s' for subscription %s; remove the pattern from one of them"
-                                    .formatted(other.handler().getClass().getName(), className, pattern, subscription));
+                                    .formatted(MethodAdapter.describe(other.handler()), className, pattern, subscription));
                 }
             }
             registered.add(versioned);
@@ -127,6 +128,32 @@ public final class EventHandlers {
         Map<String, Map<String, List<Ranged>>> all = new HashMap<>(bySubscription);
         all.put(subscription, byPattern);
         return new EventHandlers(all, upcasters, interceptors);
+    }
+
+    /** Annotated methods look like listeners that all run, but a subscription runs one handler for an event. */
+    private void refuseHiddenMethod(String pattern, Ranged added) {
+        String subscription = added.handler().subscription();
+        bySubscription.getOrDefault(subscription, Map.of()).forEach((otherPattern, registered) -> {
+            for (Ranged other : registered) {
+                if (added.handler() instanceof MethodHandler
+                        && other.handler() instanceof MethodHandler
+                        && other.overlaps(added)
+                        && (covers(pattern, added, otherPattern) || covers(otherPattern, other, pattern))) {
+                    throw new IllegalArgumentException(
+                            "both %s and %s match '%s' in subscription %s, and only one would run; give each its own subscription"
+                                    .formatted(MethodAdapter.describe(other.handler()), MethodAdapter.describe(added.handler()), pattern, subscription));
+                }
+            }
+        });
+    }
+
+    private static boolean covers(String pattern, Ranged handler, String narrower) {
+        RoutePattern wide = new RoutePattern(pattern);
+        return new RoutePattern(narrower)
+                .exactName()
+                .filter(name -> name.suffixVersion().isPresent() && !pattern.equals(narrower))
+                .map(name -> wide.includes(name.unversioned()) && handler.accepts(name.suffixVersion().getAsInt()))
+                .orElseGet(() -> wide.includes(narrower));
     }
 
     EventHandlers with(EventInterceptor interceptor) {
@@ -145,7 +172,7 @@ public final class EventHandlers {
     }
 
     private static void validatePattern(String pattern, Ranged versioned) {
-        String className = versioned.handler().getClass().getName();
+        String className = MethodAdapter.describe(versioned.handler());
         RoutePattern route = new RoutePattern(pattern);
         route.validate().ifPresent(problem -> {
             throw new IllegalArgumentException("%s: bad pattern '%s': %s".formatted(className, pattern, problem));

@@ -2,6 +2,7 @@ package io.tailrace.executor.handler;
 
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.executor.method.AnnotatedHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -206,6 +207,16 @@ public final class Handlers {
             return this;
         }
 
+        /**
+         * Adds the objects' methods that have {@code @OnCommand}, {@code @OnEvent} or {@code @Recurring}.
+         *
+         * @throws IllegalArgumentException with a line for each method that cannot be a handler
+         */
+        public Builder addMethods(Object... owners) {
+            MethodRegistrar.addAll(this, List.of(owners));
+            return this;
+        }
+
         /** Adds a command interceptor at the position given by {@link CommandInterceptor#order}. */
         public Builder add(CommandInterceptor interceptor) {
             interceptors = Stream.concat(interceptors.stream(), Stream.of(interceptor))
@@ -282,6 +293,7 @@ public final class Handlers {
         public Builder addDiscovered(ClassLoader loader) {
             ServiceLoader.load(CommandHandler.class, loader).forEach(this::add);
             ServiceLoader.load(EventHandler.class, loader).forEach(this::add);
+            MethodRegistrar.addAll(this, ServiceLoader.load(AnnotatedHandlers.class, loader));
             ServiceLoader.load(CommandInterceptor.class, loader).forEach(this::add);
             ServiceLoader.load(EventInterceptor.class, loader).forEach(this::add);
             ServiceLoader.load(RunInterceptor.class, loader).forEach(this::aroundRuns);
@@ -355,7 +367,7 @@ public final class Handlers {
         }
 
         private static String classOf(Object owner) {
-            return owner.getClass().getName();
+            return MethodAdapter.describe(owner);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.tailrace.executor.handler;
 
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,12 @@ public interface PayloadCodec {
 
     /** Reads JSON without modifying the array. Null or an exception makes the payload unreadable. */
     <T> @Nullable T read(byte[] json, Class<T> type) throws Exception;
+
+    /** Writes a typed event or command as JSON, for a handler's {@code outbox()} and {@code commands()}. */
+    default String write(Object payload) throws IOException {
+        throw new UnsupportedOperationException("%s cannot write %s; create the codec from a mapper, or override its method write"
+                .formatted(getClass().getName(), payload.getClass().getName()));
+    }
 
     /** Locates a failure of {@link #read}. The exception's message is never shown, because it may quote the payload. */
     Mismatch describe(Throwable failure);

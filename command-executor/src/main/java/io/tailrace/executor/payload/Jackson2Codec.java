@@ -25,10 +25,12 @@ import org.jspecify.annotations.Nullable;
 public class Jackson2Codec implements PayloadCodec {
 
     private final ObjectReader reader;
+    private final @Nullable ObjectMapper writer;
 
     /** Uses a copy of the mapper that neither rounds nor invents values, and ignores unknown fields. */
     public Jackson2Codec(ObjectMapper mapper) {
-        this(mapper.copy()
+        writer = mapper;
+        reader = mapper.copy()
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
@@ -39,12 +41,18 @@ public class Jackson2Codec implements PayloadCodec {
                 .registerModule(
                         new SimpleModule("tailrace-fields").setDeserializerModifier(new RequiredFieldModifier()))
                 // On the mapper, this would break deserializers that read a nested value through the parser.
-                .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS));
+                .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
     }
 
     /** Uses the reader unchanged, without Tailrace's checks. */
     public Jackson2Codec(ObjectReader reader) {
         this.reader = reader;
+        this.writer = null;
+    }
+
+    @Override
+    public String write(Object payload) throws IOException {
+        return writer == null ? PayloadCodec.super.write(payload) : writer.writeValueAsString(payload);
     }
 
     @Override

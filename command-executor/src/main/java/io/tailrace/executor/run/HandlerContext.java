@@ -84,6 +84,7 @@ class HandlerContext implements CommandContext {
     private TailraceClient client() {
         if (client == null) {
             client = TailraceClient.builder()
+                    .json(channel.handlers().codec()::write)
                     .tables(channel.source().tables())
                     .outboxMode(channel.outboxMode())
                     .origin(() -> origin().causedBy(id()))

@@ -1,5 +1,6 @@
 package io.tailrace.jackson3;
 
+import java.io.IOException;
 import io.tailrace.executor.handler.PayloadCodec;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,10 +29,12 @@ import tools.jackson.databind.module.SimpleModule;
 public class Jackson3Codec implements PayloadCodec {
 
     private final ObjectReader reader;
+    private final @Nullable ObjectMapper writer;
 
     /** Uses a copy of the mapper that neither rounds nor invents values, and ignores unknown fields. */
     public Jackson3Codec(ObjectMapper mapper) {
-        this(mapper.rebuild()
+        writer = mapper;
+        reader = mapper.rebuild()
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
@@ -41,12 +44,18 @@ public class Jackson3Codec implements PayloadCodec {
                 .addModule(new SimpleModule("tailrace-numbers").setDeserializerModifier(new ExactNumberModifier()))
                 .addModule(new SimpleModule("tailrace-fields").setDeserializerModifier(new RequiredFieldModifier()))
                 .build()
-                .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS));
+                .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
     }
 
     /** Uses the reader unchanged, without Tailrace's checks. */
     public Jackson3Codec(ObjectReader reader) {
         this.reader = reader;
+        this.writer = null;
+    }
+
+    @Override
+    public String write(Object payload) throws IOException {
+        return writer == null ? PayloadCodec.super.write(payload) : writer.writeValueAsString(payload);
     }
 
     @Override

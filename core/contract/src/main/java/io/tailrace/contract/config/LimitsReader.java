@@ -63,7 +63,7 @@ final class LimitsReader {
         return subscription;
     }
 
-    private static Rate parseRate(String text) {
+    static Rate parseRate(String text) {
         Matcher parts = RATE.matcher(text);
         if (!parts.matches()) {
             throw new IllegalArgumentException(

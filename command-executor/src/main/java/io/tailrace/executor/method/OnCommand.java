@@ -1,0 +1,44 @@
+package io.tailrace.executor.method;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a method the handler of a command. Its parameters are any of: the payload, a {@code CommandContext} or one of its
+ * supertypes, and the transaction's {@code Connection}. Returning is success, unless it returns another {@code Result}.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.METHOD)
+public @interface OnCommand {
+    /** The command names. Defaults to that of the payload's {@code @TailraceCommand}. */
+    String[] name() default {};
+
+    /** Whether the method runs outside a transaction and at least once, for remote calls or long tasks. */
+    boolean external() default false;
+
+    /** How long an external method may run, such as {@code 10m}. Defaults to {@code executor.handler-timeout}. */
+    String timeout() default "";
+
+    /** The oldest version that the method takes, through upcasters or as it is. By default it takes only its payload type's version. */
+    int fromVersion() default 0;
+
+    /** How many runs may start in a period, across all executors, such as {@code 5/s}. */
+    String rate() default "";
+
+    /** How many runs may be under way at once, across all executors. */
+    int maxRunning() default 0;
+
+    /** Whether {@link #rate} and {@link #maxRunning} count each tenant separately. */
+    boolean perTenant() default false;
+
+    /** The roles of which the row's user needs one. By default all users are allowed. */
+    String[] roles() default {};
+
+    /** The retry policy of these commands. */
+    Retry retry() default @Retry;
+
+}

@@ -1,0 +1,47 @@
+package io.tailrace.executor.method;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a method the handler of an event in one subscription. Its parameters are any of: the payload, an {@code EventContext} or one
+ * of its supertypes, and the transaction's {@code Connection}. Returning is success, unless it returns another {@code Result}.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.METHOD)
+public @interface OnEvent {
+    /** The subscription's name. Another name is a new subscription, which handles past events again. */
+    String subscription();
+
+    /** The event names or patterns. Defaults to the name of the payload's {@code @TailraceEvent}. */
+    String[] events() default {};
+
+    /** Where the whole subscription starts if it has never run: {@code earliest}, the default, or {@code latest}. */
+    String from() default "";
+
+    /** The number of workers of the whole subscription. */
+    int workers() default 0;
+
+    /** The oldest version that the method takes, through upcasters or as it is. By default it takes only its payload type's version. */
+    int fromVersion() default 0;
+
+    /** How many runs may start in a period, across all executors, such as {@code 5/s}. */
+    String rate() default "";
+
+    /** How many runs may be under way at once, across all executors. */
+    int maxRunning() default 0;
+
+    /** Whether {@link #rate} and {@link #maxRunning} count each tenant separately. */
+    boolean perTenant() default false;
+
+    /** The roles of which the row's user needs one. By default all users are allowed. */
+    String[] roles() default {};
+
+    /** The retry policy of the whole subscription. */
+    Retry retry() default @Retry;
+
+}

@@ -1,0 +1,5 @@
+/** The annotations that make an application's methods handlers, and the search for such methods. */
+@NullMarked
+package io.tailrace.executor.method;
+
+import org.jspecify.annotations.NullMarked;
