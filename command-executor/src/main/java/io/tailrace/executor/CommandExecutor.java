@@ -81,13 +81,13 @@ public final class CommandExecutor implements Part {
      * @param clock the local clock, used for snoozes; the database clock decides when a row is due
      */
     public CommandExecutor(TailraceConfig config, Handlers handlers, MeterRegistry registry, Clock clock) {
-        this.config = config;
+        this.config = DeclaredSettings.apply(config, handlers);
         this.routes = config.router().routes();
         this.handlers = handlers;
         this.clock = clock;
         this.registry = registry;
-        this.workers = new ChannelWorkers(config, Topics.COMMANDS, registry);
-        this.commandTopics = new CommandTopics(config);
+        this.workers = new ChannelWorkers(this.config, Topics.COMMANDS, registry);
+        this.commandTopics = new CommandTopics(this.config);
     }
 
     @Override

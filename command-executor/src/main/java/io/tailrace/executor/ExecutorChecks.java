@@ -21,11 +21,11 @@ public final class ExecutorChecks {
         new TreeMap<>(config.executor().webhooks())
                 .forEach((name, webhook) ->
                         checks.add(() -> WebhookHandler.addTo(handlers, Map.of(name, webhook), clock)));
-        checks.add(() -> requireConfigured(config, handlers));
+        checks.add(() -> requireConfigured(DeclaredSettings.apply(config, handlers), handlers));
         return checks;
     }
 
-    /** Refuses a handler that names an unconfigured subscription and so would never be called. */
+    /** Refuses handlers that would never be called, and settings that no handler has completed. */
     static void requireConfigured(TailraceConfig config, Handlers handlers) {
         List<String> configured = config.subscriptionNames();
         List<String> unknown = handlers.events().subscriptions().stream()
@@ -35,8 +35,10 @@ public final class ExecutorChecks {
                         "a handler is registered for subscription %s, which is not configured: add subscriptions.%s.events"
                                 .formatted(name, name))
                 .toList();
-        if (!unknown.isEmpty()) {
-            throw new StartRefused(unknown);
+        List<String> problems = new ArrayList<>(unknown);
+        config.incomplete().forEach(problem -> problems.add(problem.toString()));
+        if (!problems.isEmpty()) {
+            throw new StartRefused(problems);
         }
     }
 }

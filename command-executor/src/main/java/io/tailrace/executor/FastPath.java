@@ -103,14 +103,15 @@ public final class FastPath implements AutoCloseable {
     /**
      * Creates the fast path to one subscription.
      *
-     * @param config the executors' configuration, with exactly one source, so that both paths treat events alike
+     * @param configured the executors' configuration, with exactly one source, so that both paths treat events alike
      * @param subscription the subscription's name
      * @param handlers must include a handler for the subscription
      * @param clock the local clock
      * @throws IllegalArgumentException if the subscription is not configured or has no handler
      */
     public FastPath(
-            TailraceConfig config, String subscription, Handlers handlers, MeterRegistry registry, Clock clock) {
+            TailraceConfig configured, String subscription, Handlers handlers, MeterRegistry registry, Clock clock) {
+        TailraceConfig config = DeclaredSettings.apply(configured, handlers);
         this.subscription = config.subscriptions().stream()
                 .filter(each -> each.name().equals(subscription))
                 .findFirst()

@@ -8,6 +8,7 @@ import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
+import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.runtime.config.SettingWarnings;
 import io.tailrace.runtime.config.TextFile;
 import io.tailrace.runtime.parts.ConfigReloader;
@@ -30,6 +31,10 @@ public record TailraceService(
         TailraceConfig config, Set<PartType> partTypes, HandlerJars jars, ConfigOption configOption) {
 
     private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofMillis(250);
+
+    public TailraceService {
+        config = DeclaredSettings.apply(config, jars.handlers());
+    }
 
     /**
      * Starts the parts and blocks until they are closed.
@@ -82,7 +87,7 @@ public record TailraceService(
     private ConfigReloader watchFile(RunningParts running) {
         Path path = configOption.file();
         ConfigReloader reloader = new ConfigReloader(
-                () -> TextFile.read(path), configOption::reread, config, running::reload, ConfigReloader.POLL_INTERVAL);
+                () -> TextFile.read(path), text -> DeclaredSettings.apply(configOption.reread(text), jars.handlers()), config, running::reload, ConfigReloader.POLL_INTERVAL);
         ReloadSignal.install(reloader::requestReload);
         return reloader;
     }

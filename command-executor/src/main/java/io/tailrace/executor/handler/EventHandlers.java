@@ -52,6 +52,20 @@ public final class EventHandlers {
         return bySubscription.keySet();
     }
 
+    /** Returns the patterns of a subscription's handlers, sorted. */
+    public List<String> patterns(String subscription) {
+        return bySubscription.getOrDefault(subscription, Map.of()).keySet().stream()
+                .sorted()
+                .toList();
+    }
+
+    /** Returns whether an annotated method handles events of the subscription. */
+    public boolean hasMethod(String subscription) {
+        return bySubscription.getOrDefault(subscription, Map.of()).values().stream()
+                .flatMap(List::stream)
+                .anyMatch(each -> each.handler() instanceof MethodHandler);
+    }
+
     /** Finds the handler with the most specific pattern that matches the name and version. */
     public Optional<EventHandler> find(String subscription, String eventName, int version) {
         Map<String, List<Ranged>> byPattern = bySubscription.getOrDefault(subscription, Map.of());

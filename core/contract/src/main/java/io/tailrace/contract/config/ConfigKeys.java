@@ -410,10 +410,12 @@ final class ConfigKeys {
             "",
             "Headers to send with each request, such as `Authorization`. The values are never printed.");
 
-    static final ConfigKey<String> SUBSCRIPTION_EVENTS = required(
+    static final ConfigKey<String> SUBSCRIPTION_EVENTS = add(new ConfigKey<>(
             "subscriptions.*.events",
             ValueType.NAMES,
-            "The events that the subscription handles, as names or as patterns such as `sales.*`.");
+            null,
+            "those of its handlers",
+            "The events that the subscription handles, as names or as patterns such as `sales.*`."));
     static final ConfigKey<From> SUBSCRIPTION_FROM = key(
             "subscriptions.*.from",
             ValueType.oneOf(From.class),

@@ -2,22 +2,18 @@ package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
-import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.schedule.Schedule;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -41,7 +37,7 @@ public final class ConfigReader {
         ConfigSection.ParseContext report =
                 new ConfigSection.ParseContext(lines, new PlaceholderResolver(surroundings), knownPaths());
         ConfigSection root = ConfigSection.root(tree, report);
-        Value<TailraceConfig> config = readConfig(root);
+        Value<TailraceConfig> config = readConfig(root, tree, surroundings);
         List<Problem> problems = report.problems();
         return problems.isEmpty() ? new Valid(config.get()) : new Invalid(problems);
     }
@@ -57,7 +53,17 @@ public final class ConfigReader {
         });
     }
 
-    private static Value<TailraceConfig> readConfig(ConfigSection root) {
+    /**
+     * Adds the settings that handlers declare, wherever the configuration does not state the key. Idempotent.
+     *
+     * @param declared texts or lists of texts by the segments of their keys, under {@code subscriptions}, {@code
+     *     limits} and {@code executor.retry-by-name}
+     */
+    public static Outcome complete(TailraceConfig config, Map<List<String>, Object> declared) {
+        return declared.isEmpty() ? new Valid(config) : config.stated().complete(config, declared);
+    }
+
+    private static Value<TailraceConfig> readConfig(ConfigSection root, Map<String, ?> tree, Surroundings surroundings) {
         Value<Namespace> namespace =
                 root.build(ConfigKeys.NAMESPACE, () -> new Namespace(root.get(ConfigKeys.NAMESPACE)));
         Value<List<SourceConfig>> sources = SourceConfigReader.read(root);
@@ -69,11 +75,12 @@ public final class ConfigReader {
                 root.section("subscriptions").sections();
         Value<RouterConfig> router =
                 readRouter(root.section("router"), namespace, List.copyOf(subscriptionSections.keySet()));
-        Value<ExecutorConfig> executor = readExecutor(root.section("executor"));
-        List<Value<SubscriptionConfig>> subscriptions = new ArrayList<>();
-        subscriptionSections.forEach((name, section) -> subscriptions.add(readSubscription(name, section)));
+        ConfigSection executorSection = root.section("executor");
+        Value<RetryPolicy> retry = readRetry(executorSection.section("retry"), ConfigKeys.EXECUTOR_RETRY);
+        Value<HandlerSettings> handlers = new HandlerSettingsReader(retry, HandlerSettings.NONE)
+                .read(executorSection, subscriptionSections, root.section("limits"));
+        Value<ExecutorConfig> executor = readExecutor(executorSection, retry, handlers);
         List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
-        List<Value<LimitConfig>> limits = LimitsReader.read(root.section("limits"), subscriptionSections.keySet());
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
         Value<VerifyConfig> verify = readVerify(root.section("verify"));
@@ -88,14 +95,15 @@ public final class ConfigReader {
                 engine.get(),
                 router.get(),
                 executor.get(),
-                subscriptions.stream().map(Value::get).toList(),
+                List.copyOf(handlers.get().subscriptions().values()),
                 redact.get(),
                 retention.get(),
                 http.get(),
                 console.get(),
                 verify.get(),
                 schedules.stream().map(Value::get).toList(),
-                limits.stream().map(Value::get).toList()));
+                List.copyOf(handlers.get().limits().values()),
+                new StatedSettings(tree, surroundings, handlers.get())));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {
@@ -147,7 +155,7 @@ public final class ConfigReader {
                 section.get(ConfigKeys.STREAMS_ERROR_HEADERS)));
     }
 
-    private static Value<RetryPolicy> readRetry(ConfigSection section, ConfigKeys.RetryKeys keys) {
+    static Value<RetryPolicy> readRetry(ConfigSection section, ConfigKeys.RetryKeys keys) {
         return readRetry(section, keys, Value.of(keys.defaultValue()));
     }
 
@@ -160,43 +168,27 @@ public final class ConfigReader {
                 section.get(keys.maxAttempts(), inherited.maxAttempts())));
     }
 
-    private static Value<ExecutorConfig> readExecutor(ConfigSection section) {
-        Value<RetryPolicy> retry = readRetry(section.section("retry"), ConfigKeys.EXECUTOR_RETRY);
-        Map<String, Value<RetryPolicy>> byName = new HashMap<>();
-        Map<String, Value<OnDeadLetter>> onDeadLetterByName = new HashMap<>();
-        // The widest patterns are read first, because the narrower entries inherit from them.
-        Map<String, ConfigSection> entries = new TreeMap<>(NamePattern.MOST_SPECIFIC_FIRST.reversed());
-        entries.putAll(section.section("retry-by-name").sections());
-        entries.forEach((name, child) -> {
-            Value<RetryPolicy> wider = NamePattern.bestWildcard(byName.keySet(), name)
-                    .map(byName::get)
-                    .map(Value::orNull)
-                    .map(policy -> Value.of(fitTo(child, policy)))
-                    .orElse(retry);
-            byName.put(name, readRetry(child, ConfigKeys.RETRY_BY_NAME, wider));
-            if (child.has("on-dead-letter")) {
-                onDeadLetterByName.put(name, child.value(ConfigKeys.ON_DEAD_LETTER_BY_NAME));
-            }
-        });
+    private static Value<ExecutorConfig> readExecutor(
+            ConfigSection section, Value<RetryPolicy> retry, Value<HandlerSettings> handlers) {
         Map<String, String> switchedOff = section.section("switched-off").strings();
         Map<String, Value<WebhookConfig>> webhooks = new HashMap<>();
         section.section("webhooks").sections().forEach((name, child) -> webhooks.put(name, readWebhook(child)));
         return section.build(() -> new ExecutorConfig(
                 section.get(ConfigKeys.WORKERS),
                 retry.get(),
-                valuesOf(byName),
+                handlers.orElse(HandlerSettings.NONE).retryByName(),
                 section.get(ConfigKeys.HANDLER_TIMEOUT),
                 section.get(ConfigKeys.ON_MISSING_HANDLER),
                 section.get(ConfigKeys.EXECUTOR_STOP_TIMEOUT),
                 switchedOff,
                 section.get(ConfigKeys.EXTERNAL_LEASE),
                 valuesOf(webhooks),
-                new DeadLetterPolicy(section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER), valuesOf(onDeadLetterByName)),
+                new DeadLetterPolicy(section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER), handlers.orElse(HandlerSettings.NONE).onDeadLetterByName()),
                 readMissingHandlerTimeout(section)));
     }
 
     /** A configuration that states {@code on-missing-handler} alone asks for that treatment at once. */
-    private static Duration readMissingHandlerTimeout(ConfigSection section) {
+    static Duration readMissingHandlerTimeout(ConfigSection section) {
         ConfigKey<MissingHandler> policy = ConfigKeys.ON_MISSING_HANDLER;
         ConfigKey<Duration> timeout = ConfigKeys.MISSING_HANDLER_TIMEOUT;
         if (section.has(timeout.name()) && section.get(policy) == MissingHandler.WAIT) {
@@ -204,17 +196,6 @@ public final class ConfigReader {
         }
         return section.get(
                 timeout, section.has(policy.name()) ? Duration.ZERO : ExecutorConfig.MISSING_HANDLER_TIMEOUT);
-    }
-
-    /** Stretches a pattern's delays, so that they never contradict the one delay that a narrower entry sets. */
-    private static RetryPolicy fitTo(ConfigSection entry, RetryPolicy wider) {
-        Duration base = entry.value(ConfigKeys.RETRY_BY_NAME.base()).orElse(wider.base());
-        Duration cap = entry.value(ConfigKeys.RETRY_BY_NAME.cap()).orElse(wider.cap());
-        if (base.compareTo(cap) <= 0) {
-            return wider;
-        }
-        Duration own = entry.has("base") ? base : cap;
-        return new RetryPolicy(own, own, wider.maxAttempts());
     }
 
     private static Value<WebhookConfig> readWebhook(ConfigSection section) {
@@ -227,23 +208,6 @@ public final class ConfigReader {
                 section.get(ConfigKeys.WEBHOOK_RETRY_AFTER),
                 section.get(ConfigKeys.WEBHOOK_ALLOW_PRIVATE),
                 headers));
-    }
-
-    private static Value<SubscriptionConfig> readSubscription(String name, ConfigSection section) {
-        Value<List<String>> events = section.strings(ConfigKeys.SUBSCRIPTION_EVENTS);
-        Value<RetryPolicy> retry = readRetry(section.section("retry"), ConfigKeys.SUBSCRIPTION_RETRY);
-        Map<String, String> switchedOff = section.section("switched-off").strings();
-        return section.build(() -> new SubscriptionConfig(
-                name,
-                events.get(),
-                section.get(ConfigKeys.SUBSCRIPTION_FROM),
-                section.get(ConfigKeys.SUBSCRIPTION_WORKERS),
-                retry.get(),
-                section.get(ConfigKeys.SUBSCRIPTION_ON_DEAD_LETTER),
-                new MissingConfig(
-                        section.get(ConfigKeys.SUBSCRIPTION_ON_MISSING_HANDLER),
-                        switchedOff,
-                        readMissingHandlerTimeout(section))));
     }
 
     private static Value<RedactConfig> readRedact(ConfigSection section) {
@@ -290,14 +254,14 @@ public final class ConfigReader {
                 users));
     }
 
-    private static <T> Map<String, T> valuesOf(Map<String, Value<T>> values) {
+    static <T> Map<String, T> valuesOf(Map<String, Value<T>> values) {
         Map<String, T> all = new HashMap<>();
         values.forEach((name, value) -> all.put(name, value.get()));
         return all;
     }
 
     /** Returns the paths of all keys and their enclosing sections. */
-    private static List<String> knownPaths() {
+    static List<String> knownPaths() {
         Set<String> paths = new LinkedHashSet<>();
         for (ConfigKey<?> key : ConfigKeys.ALL) {
             String path = key.path().replace(".*", "");
@@ -316,7 +280,7 @@ public final class ConfigReader {
         <T> T match(Function<TailraceConfig, T> read, Function<List<Problem>, T> refused);
     }
 
-    private static final class EmptyEnvironment implements Surroundings {
+    static final class EmptyEnvironment implements Surroundings {
         @Override
         public Optional<String> variable(String name) {
             return Optional.empty();
@@ -328,14 +292,14 @@ public final class ConfigReader {
         }
     }
 
-    private record Valid(TailraceConfig readConfig) implements Outcome {
+    record Valid(TailraceConfig readConfig) implements Outcome {
         @Override
         public <T> T match(Function<TailraceConfig, T> read, Function<List<Problem>, T> refused) {
             return read.apply(readConfig);
         }
     }
 
-    private record Invalid(List<Problem> problems) implements Outcome {
+    record Invalid(List<Problem> problems) implements Outcome {
         @Override
         public <T> T match(Function<TailraceConfig, T> read, Function<List<Problem>, T> refused) {
             return refused.apply(problems);

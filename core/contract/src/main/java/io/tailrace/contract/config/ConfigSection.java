@@ -50,6 +50,11 @@ final class ConfigSection {
         return new ConfigSection("", "", tree, report);
     }
 
+    /** Returns one top-level section, without requiring the keys of the root. */
+    static ConfigSection alone(String name, Map<?, ?> tree, ParseContext report) {
+        return new ConfigSection(name, name + ".", tree.get(name) instanceof Map<?, ?> map ? map : Map.of(), report);
+    }
+
     String path() {
         return path;
     }

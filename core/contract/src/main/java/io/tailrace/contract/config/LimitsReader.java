@@ -4,15 +4,13 @@ import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.LimitConfig.Rate;
 import io.tailrace.contract.config.ValueType.InvalidValueException;
 import io.tailrace.contract.name.Topics;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the section {@code limits}. */
+/** Reads an entry of the section {@code limits}. */
 final class LimitsReader {
 
     private static final Pattern RATE = Pattern.compile(
@@ -20,16 +18,16 @@ final class LimitsReader {
 
     private LimitsReader() {}
 
-    static List<Value<LimitConfig>> read(ConfigSection all, Set<String> subscriptions) {
-        List<Value<LimitConfig>> limits = new ArrayList<>();
-        all.sections().forEach((name, section) -> limits.add(readOne(name, section, subscriptions)));
-        return limits;
+    /** Checks an entry that only overrides keys of a limit which handlers declare. */
+    static void validateValues(ConfigSection section) {
+        readNames(section, ConfigKeys.LIMIT_EVENTS);
+        section.build(() -> parseRate(section.get(ConfigKeys.LIMIT_RATE)));
     }
 
-    private static Value<LimitConfig> readOne(String name, ConfigSection section, Set<String> subscriptions) {
+    static Value<LimitConfig> read(String name, ConfigSection section) {
         Value<List<String>> commands = readNames(section, ConfigKeys.LIMIT_COMMANDS);
         Value<List<String>> events = readNames(section, ConfigKeys.LIMIT_EVENTS);
-        Value<String> channel = section.build(() -> readChannel(section, subscriptions));
+        Value<String> channel = section.build(() -> readChannel(section));
         Value<Rate> rate = section.build(() -> parseRate(section.get(ConfigKeys.LIMIT_RATE)));
         return section.build(() -> new LimitConfig(
                 name,
@@ -46,21 +44,14 @@ final class LimitsReader {
         return section.has(key.name()) ? section.strings(key) : Value.of(List.of("*"));
     }
 
-    private static String readChannel(ConfigSection section, Set<String> subscriptions) {
+    private static String readChannel(ConfigSection section) {
         if (section.has("commands")) {
             if (section.has("subscription") || section.has("events")) {
                 throw new IllegalArgumentException("cannot count commands and events together; write a limit for each");
             }
             return Topics.COMMANDS;
         }
-        if (!section.has("subscription")) {
-            throw new IllegalArgumentException("must say what it limits; set commands or subscription");
-        }
-        String subscription = section.get(ConfigKeys.LIMIT_SUBSCRIPTION);
-        if (!subscriptions.contains(subscription)) {
-            section.report("subscription", "must be one of the configured subscriptions " + subscriptions);
-        }
-        return subscription;
+        return section.get(ConfigKeys.LIMIT_SUBSCRIPTION);
     }
 
     static Rate parseRate(String text) {

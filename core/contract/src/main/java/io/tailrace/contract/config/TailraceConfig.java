@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param subscriptions sorted by name, with distinct names
  * @param schedules those of all sources, also in a single-source copy
  * @param limits with distinct names; each source is counted separately
+ * @param stated which keys were written, and which were left to defaults
  */
 public record TailraceConfig(
         Namespace namespace,
@@ -37,7 +38,8 @@ public record TailraceConfig(
         ConsoleConfig console,
         VerifyConfig verify,
         List<Schedule> schedules,
-        List<LimitConfig> limits) {
+        List<LimitConfig> limits,
+        StatedSettings stated) {
 
     public TailraceConfig {
         Objects.requireNonNull(namespace, "namespace");
@@ -103,7 +105,8 @@ public record TailraceConfig(
                 console,
                 verify,
                 List.of(),
-                List.of());
+                List.of(),
+                StatedSettings.IN_CODE);
     }
 
     /** Creates a configuration with the default settings for verification. */
@@ -237,13 +240,18 @@ public record TailraceConfig(
         return withSection(changed);
     }
 
+    /** Returns a copy with the given topic settings. */
+    public TailraceConfig with(TopicsConfig changed) {
+        return withSection(changed);
+    }
+
     private TailraceConfig withSection(Record section) {
         Objects.requireNonNull(section, "section");
         return new TailraceConfig(
                 namespace,
                 sources,
                 section instanceof KafkaConfig other ? other : kafka,
-                topics,
+                section instanceof TopicsConfig other ? other : topics,
                 section instanceof OutboxConfig other ? other : outbox,
                 engine,
                 section instanceof RouterConfig other ? other : router,
@@ -255,7 +263,8 @@ public record TailraceConfig(
                 console,
                 verify,
                 schedules,
-                limits);
+                limits,
+                stated);
     }
 
     /** Returns a copy with the given subscriptions. */
@@ -294,7 +303,13 @@ public record TailraceConfig(
                 console,
                 verify,
                 newSchedules,
-                newLimits);
+                newLimits,
+                stated);
+    }
+
+    /** Returns what the subscriptions and limits lack that wait for the declarations of handlers. */
+    public List<Problem> incomplete() {
+        return stated.incomplete(this);
     }
 
     public List<String> subscriptionNames() {

@@ -9,6 +9,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.CommandExecutor;
+import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.schedule.DeclaredSchedules;
@@ -29,6 +30,11 @@ public enum PartType {
      * @param onStuck runs if Debezium does not stop, which only the end of the process resolves
      */
     public Part create(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock, Runnable onStuck) {
+        return createWith(DeclaredSettings.apply(config, handlers), handlers, metrics, clock, onStuck);
+    }
+
+    private Part createWith(
+            TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock, Runnable onStuck) {
         return switch (this) {
             case ENGINE ->
                 MultiSourcePart.of(config, singleSource -> createEngine(singleSource, metrics, clock, onStuck));

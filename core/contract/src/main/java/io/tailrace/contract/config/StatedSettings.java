@@ -1,0 +1,153 @@
+package io.tailrace.contract.config;
+
+import io.tailrace.contract.config.ConfigSection.Value;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers which keys a configuration stated, so that handlers and the Kafka cluster can supply the others. An entry
+ * that was built or changed in code states all its keys. Immutable.
+ *
+ * <p>All instances are equal, because configurations are compared by their values, however those were written.
+ */
+public final class StatedSettings {
+    private static final List<List<String>> DECLARABLE =
+            List.of(List.of("subscriptions"), List.of("limits"), List.of("executor", "retry-by-name"));
+
+    static final StatedSettings IN_CODE =
+            new StatedSettings(Map.of(), new ConfigReader.EmptyEnvironment(), HandlerSettings.NONE);
+
+    /** The values under {@link #DECLARABLE} and {@code topics}, by path. An empty section has an empty map. */
+    private final Map<List<String>, Object> values = new LinkedHashMap<>();
+
+    private final boolean wasRead;
+    private final Surroundings surroundings;
+    private final HandlerSettings asRead;
+
+    StatedSettings(Map<String, ?> tree, Surroundings surroundings, HandlerSettings asRead) {
+        this.wasRead = !tree.isEmpty();
+        this.surroundings = surroundings;
+        this.asRead = asRead;
+        tree.forEach((name, node) -> collect(List.of(name), node));
+    }
+
+    private void collect(List<String> path, @Nullable Object node) {
+        if (node instanceof Map<?, ?> section && !section.isEmpty()) {
+            section.forEach((name, child) -> collect(
+                    Stream.concat(path.stream(), Stream.of(String.valueOf(name))).toList(), child));
+        } else if (entryOf(path).isPresent() || path.get(0).equals("topics")) {
+            values.put(path, node == null ? Map.of() : node);
+        }
+    }
+
+    /** Whether a key of the section {@code topics}, such as {@code partitions}, was left to its default. */
+    public boolean omitsTopics(String key) {
+        return wasRead && !values.containsKey(List.of("topics", key));
+    }
+
+    /** Whether the configuration names this subscription, but leaves its events to the handlers. */
+    public boolean omitsEventsOf(String subscription) {
+        return asRead.incomplete().containsKey(List.of("subscriptions", subscription));
+    }
+
+    List<Problem> incomplete(TailraceConfig config) {
+        HandlerSettings current = HandlerSettings.of(config);
+        return asRead.incomplete().entrySet().stream()
+                .filter(entry -> !current.has(entry.getKey()))
+                .map(Map.Entry::getValue)
+                .toList();
+    }
+
+    ConfigReader.Outcome complete(TailraceConfig config, Map<List<String>, Object> declared) {
+        ConfigSection.ParseContext report = new ConfigSection.ParseContext(
+                Map.of(), new PlaceholderResolver(surroundings), ConfigReader.knownPaths());
+        HandlerSettings current = HandlerSettings.of(config);
+        Map<String, Object> tree = new LinkedHashMap<>();
+        declared.forEach((path, value) -> {
+            if (entryOf(path).isPresent()) {
+                put(tree, path, value);
+            } else {
+                report.add(String.join(".", path), "cannot be declared by a handler; set it in the configuration");
+            }
+        });
+        // Leaves out the entries that code has removed since they were read.
+        values.forEach((path, value) -> entryOf(path)
+                .filter(entry -> entry.get(0).equals("executor")
+                        ? current.retryByName().containsKey(entry.get(2))
+                        : current.has(entry) || !asRead.has(entry))
+                .ifPresent(entry -> put(tree, path, value)));
+        Value<HandlerSettings> merged = new HandlerSettingsReader(
+                        Value.of(config.executor().retry()), current.without(asRead))
+                .read(
+                        ConfigSection.alone("executor", tree, report),
+                        ConfigSection.alone("subscriptions", tree, report).sections(),
+                        ConfigSection.alone("limits", tree, report));
+        merged.orElse(HandlerSettings.NONE).incomplete().forEach((entry, problem) -> {
+            if (!asRead.incomplete().containsKey(entry) && !current.has(entry)) {
+                report.add(problem.key(), problem.message());
+            }
+        });
+        validateRoutes(config, merged.orElse(current), report);
+        List<Problem> problems = report.problems();
+        return problems.isEmpty()
+                ? new ConfigReader.Valid(merged.get().applyTo(config))
+                : new ConfigReader.Invalid(problems);
+    }
+
+    /** A declared subscription reserves the names of its topics. */
+    private static void validateRoutes(
+            TailraceConfig config, HandlerSettings merged, ConfigSection.ParseContext report) {
+        List<List<String>> problems = RouteValidator.validate(
+                config.router().routes().rules(),
+                config.topicNames(),
+                List.copyOf(merged.subscriptions().keySet()));
+        for (int i = 0; i < problems.size(); i++) {
+            for (String problem : problems.get(i)) {
+                report.add("router.routes.rules[%d]".formatted(i), problem);
+            }
+        }
+    }
+
+    /** Returns the path of the subscription, limit or retry policy to which a key belongs. */
+    private static Optional<List<String>> entryOf(List<String> path) {
+        return DECLARABLE.stream()
+                .filter(section -> path.size() > section.size()
+                        && path.subList(0, section.size()).equals(section))
+                .map(section -> path.subList(0, section.size() + 1))
+                .findAny();
+    }
+
+    private static void put(Map<String, Object> tree, List<String> path, Object value) {
+        if (path.size() > 1) {
+            Map<String, Object> section = new LinkedHashMap<>();
+            if (tree.get(path.get(0)) instanceof Map<?, ?> before) {
+                before.forEach((name, child) -> section.put(String.valueOf(name), child));
+            }
+            put(section, path.subList(1, path.size()), value);
+            tree.put(path.get(0), section);
+        } else if (value instanceof Map) {
+            tree.putIfAbsent(path.get(0), value);
+        } else {
+            tree.put(path.get(0), value);
+        }
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof StatedSettings;
+    }
+
+    @Override
+    public int hashCode() {
+        return 0;
+    }
+
+    @Override
+    public String toString() {
+        return "StatedSettings";
+    }
+}
