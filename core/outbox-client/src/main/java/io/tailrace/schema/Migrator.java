@@ -52,6 +52,53 @@ final class Migrator {
         return new MigrationReport(changes, MigrationPrerequisites.warnings(connection, tables));
     }
 
+    /** Migrates as {@link SchemaUpdate} describes. */
+    MigrationReport update(List<RoleGrant> grants, boolean withSlot) throws SQLException {
+        List<String> notes = new ArrayList<>();
+        boolean captured = withSlot && scope == Scope.ALL;
+        Optional<MigrationHistory> history = readHistory();
+        boolean installed = history.filter(applied -> applied.has(scope)).isPresent()
+                && (!captured
+                        || (!history.orElseThrow().needs(Migration.TABLES)
+                                && Source.read(connection, tables).isPresent()));
+        if (withSlot && !installed) {
+            notes.addAll(migrate(Grants.NONE).notes());
+        } else if (history.isEmpty() || Migration.of(scope).stream().anyMatch(history.get()::needs)) {
+            lock.runExclusively(() -> {
+                applyMissingFiles();
+                if (scope == Scope.ALL) {
+                    setReplicaIdentity();
+                }
+                compareShape().forEach(difference -> notes.add(difference.toString()));
+            });
+        }
+        if (captured) {
+            refuseOtherOwner();
+            if (ExistingSlot.read(connection, ownership.slot()).filter(slot -> !slot.lost()).isEmpty()) {
+                notes.add("slot %s is lost, so no rows reach Kafka. Fix: tailrace engine recover --from-table"
+                        .formatted(ownership.slot()));
+            }
+        }
+        for (RoleGrant wanted : grants) {
+            lock.runWithTimeout("granting", () -> {
+                if (!wanted.isInPlace(connection, tables, scope)) {
+                    String privileges = wanted.kind() == RoleGrant.Kind.EXECUTOR ? "an executor's rights" : applicationRights();
+                    grant(privileges, wanted.role(), wanted.sql(tables, scope));
+                }
+            });
+        }
+        return new MigrationReport(changes, notes);
+    }
+
+    /** Empty also for another program's table of that name, which {@link #prepare} then refuses. */
+    private Optional<MigrationHistory> readHistory() throws SQLException {
+        return SchemaJdbc.exists(connection, """
+                        SELECT FROM pg_catalog.pg_attribute WHERE attrelid = pg_catalog.to_regclass(?)
+                            AND attname IN ('version', 'description', 'checksum', 'applied_at') HAVING count(*) = 4""", tables.qualified("schema_version"))
+                ? Optional.of(MigrationHistory.read(connection, template))
+                : Optional.empty();
+    }
+
     /** Checks the existing objects, creates the schema and its version table if needed, and returns the files to apply. */
     private List<Migration> prepare() throws SQLException {
         SchemaShape actual = SchemaShape.read(connection, tables);
@@ -80,22 +127,28 @@ final class Migrator {
 
     /** Each step is a transaction under the migration lock, and rechecks whether another migration has already done it. */
     private void runSteps(Grants grants) throws SQLException {
-        List<Migration> missing = new ArrayList<>();
-        lock.runWithTimeout("reading the schema's version", () -> missing.addAll(prepare()));
-        for (Migration migration : missing) {
-            lock.runWithRetries(migration.label(), () -> apply(migration));
-        }
-        requireNoDifferences(
-                SchemaComparison.compare(tables, SchemaShape.expected(scope), SchemaShape.read(connection, tables)),
-                "the tables do not match this release");
+        applyMissingFiles();
+        requireNoDifferences(compareShape(), "the tables do not match this release");
         if (scope == Scope.ALL) {
             setReplicaIdentity();
             lock.runWithTimeout("creating the publication", this::ensurePublication);
             lock.runWithTimeout("creating the slot", this::ensureSlotAndSource);
         }
         for (Map.Entry<String, String> granted : grants.sql(template, scope).entrySet()) {
-            lock.runWithTimeout("granting", () -> grant(granted.getKey(), granted.getValue()));
+            lock.runWithTimeout("granting", () -> grant(applicationRights(), granted.getKey(), granted.getValue()));
         }
+    }
+
+    private void applyMissingFiles() throws SQLException {
+        List<Migration> missing = new ArrayList<>();
+        lock.runWithTimeout("reading the schema's version", () -> missing.addAll(prepare()));
+        for (Migration migration : missing) {
+            lock.runWithRetries(migration.label(), () -> apply(migration));
+        }
+    }
+
+    private List<Difference> compareShape() throws SQLException {
+        return SchemaComparison.compare(tables, SchemaShape.expected(scope), SchemaShape.read(connection, tables));
     }
 
     /** CREATE OR REPLACE would overwrite an application's function in a shared schema. */
@@ -217,11 +270,15 @@ final class Migrator {
                 .formatted(ownership.namespace(), ownership.slot(), ownership.publication()));
     }
 
-    private void grant(String role, String sql) throws SQLException {
+    private String applicationRights() {
+        return scope == Scope.ALL ? "INSERT and EXECUTE" : "EXECUTE";
+    }
+
+    private void grant(String privileges, String role, String sql) throws SQLException {
         String before = readAcls();
         SchemaJdbc.run(connection, sql);
         if (!before.equals(readAcls())) {
-            changes.add((scope == Scope.ALL ? "granted INSERT and EXECUTE to " : "granted EXECUTE to ") + role);
+            changes.add("granted " + privileges + " to " + role);
         }
     }
 
