@@ -63,18 +63,26 @@ record ValueType<T extends Comparable<? super T>>(
     static <E extends Enum<E>> ValueType<E> oneOf(Class<E> choices) {
         E[] all = choices.getEnumConstants();
         List<String> names = Arrays.stream(all).map(ValueType::toConfigName).toList();
-        return new ValueType<>(String.join(" or ", names), text -> all[indexIn(names, text)], ValueType::toConfigName);
+        return new ValueType<>(String.join(" or ", names), new Choice<>(names, List.of(all)), ValueType::toConfigName);
     }
 
     static ValueType<String> oneOf(List<String> names) {
-        return new ValueType<>(String.join(", ", names), text -> names.get(indexIn(names, text)), text -> text);
+        return new ValueType<>(String.join(", ", names), new Choice<>(names, names), text -> text);
     }
 
-    private static int indexIn(List<String> names, String text) throws InvalidValueException {
-        if (!names.contains(text)) {
-            throw new InvalidValueException("must be one of " + names);
+    /** Returns the allowed texts; empty unless the type is a fixed choice. */
+    List<String> choices() {
+        return parser instanceof Choice<T> choice ? choice.names() : List.of();
+    }
+
+    private record Choice<V>(List<String> names, List<V> values) implements Parser<V> {
+        @Override
+        public V parse(String text) throws InvalidValueException {
+            if (!names.contains(text)) {
+                throw new InvalidValueException("must be one of " + names);
+            }
+            return values.get(names.indexOf(text));
         }
-        return names.indexOf(text);
     }
 
     private static String toConfigName(Enum<?> choice) {

@@ -25,7 +25,7 @@ public final class RunningParts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunningParts.class);
 
     /** The time allowed for shutdown in addition to the wait for running handlers. */
-    private static final Duration STOP_OVERHEAD = Duration.ofSeconds(7);
+    public static final Duration STOP_OVERHEAD = Duration.ofSeconds(7);
 
     private final Duration closeTimeout;
 

@@ -22,6 +22,16 @@ final class HikariPools {
         return pool == null ? Integer.MAX_VALUE : pool.getMaximumPoolSize();
     }
 
+    static boolean isHikari(DataSource source) {
+        return unwrap(source) != null;
+    }
+
+    /** Returns the pool behind a proxy, or else the data source itself. */
+    static Object target(DataSource source) {
+        Object pool = unwrap(source);
+        return pool == null ? source : pool;
+    }
+
     static Properties driverProperties(DataSource source) {
         HikariDataSource pool = unwrap(source);
         return pool == null ? new Properties() : pool.getDataSourceProperties();

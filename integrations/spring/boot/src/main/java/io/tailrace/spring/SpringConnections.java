@@ -7,10 +7,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 
 /**
@@ -50,10 +55,39 @@ public final class SpringConnections {
                     .removeIf(key ->
                             ADDRESS_KEYS.containsValue(key) || LOGIN_KEYS.contains(key) || key.equals("properties"));
         }
-        if (root.containsKey("sources") || ADDRESS_KEYS.values().stream().anyMatch(source::containsKey)) {
+        if (!hasAddress(root, source)) {
+            fillSource(root, source, parse(url, user, password, pool));
+        }
+    }
+
+    /** Takes a missing address from a data source that the application has built itself. */
+    static void addJdbcOfPool(Map<String, Object> root, Supplier<DataSource> chosen) {
+        Map<String, Object> source = copy(root.get("source"));
+        if (hasAddress(root, source)) {
             return;
         }
-        Properties driver = parse(url, user, password, pool);
+        DataSource pool = chosen.get();
+        BeanWrapper bean = PropertyAccessorFactory.forBeanPropertyAccess(HikariPools.target(pool));
+        String url = property(bean, "jdbcUrl", "url");
+        if (url != null) {
+            fillSource(root, source, parse(url, property(bean, "username", "user"), property(bean, "password"), pool));
+        }
+    }
+
+    private static @Nullable String property(BeanWrapper bean, String... names) {
+        for (String name : names) {
+            if (bean.isReadableProperty(name) && bean.getPropertyValue(name) instanceof String value) {
+                return value;
+            }
+        }
+        return null;
+    }
+
+    private static boolean hasAddress(Map<String, Object> root, Map<String, Object> source) {
+        return root.containsKey("sources") || ADDRESS_KEYS.values().stream().anyMatch(source::containsKey);
+    }
+
+    private static void fillSource(Map<String, Object> root, Map<String, Object> source, Properties driver) {
         if (source.containsKey("user")) {
             driver.remove("password");
         }
@@ -84,7 +118,7 @@ public final class SpringConnections {
         if (driver == null || driver.getProperty("PGHOST", "").contains(",") || driver.containsKey("socketFactory")) {
             // The URL may contain a password.
             throw new StartRefused(
-                    "the DataSource's URL is not a jdbc:postgresql URL with one host and no socketFactory: set source.host, source.database and source.user in tailrace.config");
+                    "the DataSource's URL is not a jdbc:postgresql URL with one host and no socketFactory: set source.host, source.database and source.user under tailrace");
         }
         if (driver.getProperty("ssl", "false").matches("(?i)true|")) {
             driver.putIfAbsent("sslmode", "verify-full");
@@ -118,6 +152,33 @@ public final class SpringConnections {
         }
         security.forEach((name, value) -> properties.putIfAbsent(name, escape(value.toString())));
         kafka.put("bootstrap-servers", String.join(",", servers));
+        kafka.put("properties", properties);
+        root.put("kafka", kafka);
+    }
+
+    /** Takes a missing address from {@code spring.kafka}, which Boot itself reads only with Spring Kafka. */
+    static void addKafkaOfProperties(Map<String, Object> root, Binder binder) {
+        Map<String, Object> kafka = copy(root.get("kafka"));
+        if (kafka.containsKey("bootstrap-servers")) {
+            return;
+        }
+        var servers = binder.bind("spring.kafka.bootstrap-servers", Bindable.listOf(String.class));
+        if (!servers.isBound()) {
+            return;
+        }
+        var texts = Bindable.mapOf(String.class, String.class);
+        if (binder.bind("spring.kafka.ssl", texts).isBound()) {
+            throw new StartRefused(
+                    "spring.kafka.ssl is read only with Spring Kafka: add it, or set tailrace.kafka.properties.ssl.* instead");
+        }
+        Map<String, String> security = new LinkedHashMap<>();
+        binder.bind("spring.kafka.security.protocol", String.class)
+                .ifBound(protocol -> security.put("security.protocol", protocol));
+        binder.bind("spring.kafka.properties", texts).ifBound(security::putAll);
+        security.keySet().removeIf(name -> !name.matches(KAFKA_SECURITY));
+        Map<String, Object> properties = copy(kafka.get("properties"));
+        security.forEach((name, value) -> properties.putIfAbsent(name, escape(value)));
+        kafka.put("bootstrap-servers", escape(String.join(",", servers.get())));
         kafka.put("properties", properties);
         root.put("kafka", kafka);
     }

@@ -4,18 +4,21 @@ import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.spring.settings.SpringSettings;
 import javax.sql.DataSource;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Provides a {@link TailraceTemplate} for the application's primary data source and transaction manager. */
+/** Provides a {@link TailraceTemplate} for the application's {@link TailraceDatabase}. */
 @AutoConfiguration(
         afterName = {
             "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration",
@@ -25,7 +28,7 @@ import org.springframework.transaction.PlatformTransactionManager;
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration"
         })
 @ConditionalOnProperty(name = "tailrace.enabled", matchIfMissing = true)
-@ConditionalOnSingleCandidate(DataSource.class)
+@Conditional(DatabaseChoice.IsClear.class)
 @EnableConfigurationProperties(TailraceProperties.class)
 @Import({
     OriginConfigurations.FromSecurity.class,
@@ -36,10 +39,10 @@ import org.springframework.transaction.PlatformTransactionManager;
     PayloadWriterConfigurations.Jackson2.class
 })
 public class TailraceAutoConfiguration {
-    @Bean
+    @Bean(DatabaseChoice.DEFAULT_BEAN)
     @ConditionalOnMissingBean
-    TailraceDatabase tailraceDatabase(DataSource dataSource, PlatformTransactionManager manager) {
-        return new TailraceDatabase(dataSource, manager);
+    TailraceDatabase tailraceDatabase(ListableBeanFactory beans) {
+        return DatabaseChoice.choose(beans);
     }
 
     @Bean
@@ -54,10 +57,12 @@ public class TailraceAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config, OriginProvider origin) {
+    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config, OriginProvider origin, ConfigurableEnvironment environment) {
         TailraceClient.Builder client = TailraceClient.builder().origin(origin);
-        config.ifAvailable(given -> client.tables(given.sources().get(0).tables())
-                .outboxMode(given.outbox().mode()));
+        SpringSettings settings = new SpringSettings(environment);
+        TailraceConfig given = config.getIfAvailable(settings::forClient);
+        settings.requireKnown();
+        client.tables(given.sources().get(0).tables()).outboxMode(given.outbox().mode());
         return client.build();
     }
 
@@ -65,9 +70,10 @@ public class TailraceAutoConfiguration {
     @ConditionalOnMissingBean
     TailraceTemplate tailraceTemplate(
             TailraceClient client,
-            DataSource dataSource,
-            PlatformTransactionManager manager,
+            TailraceDatabase database,
             ObjectProvider<PayloadWriter> writers) {
+        DataSource dataSource = database.dataSource();
+        PlatformTransactionManager manager = database.transactionManager();
         PayloadWriter writer = writers.getIfAvailable();
         return writer == null
                 ? new TailraceTemplate(client, dataSource, manager)

@@ -3,7 +3,7 @@ package io.tailrace.spring;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import java.util.Map;
-import javax.sql.DataSource;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -29,9 +29,9 @@ public class TailraceBoot4AutoConfiguration {
     static class JdbcConfiguration {
         @Bean
         @Order(0)
-        ConfigCustomizer tailraceJdbcConnection(ObjectProvider<JdbcConnectionDetails> details, DataSource pool) {
-            return root -> details.ifUnique(jdbc -> SpringConnections.addJdbc(
-                    root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool));
+        ConfigCustomizer tailraceJdbcConnection(ObjectProvider<JdbcConnectionDetails> details, ListableBeanFactory beans) {
+            return root -> details.ifUnique(jdbc -> DatabaseChoice.ifPrimary(beans).ifPresent(pool -> SpringConnections.addJdbc(
+                    root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool)));
         }
     }
 

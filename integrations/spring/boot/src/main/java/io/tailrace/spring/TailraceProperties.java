@@ -6,13 +6,13 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
  * The Spring Boot properties {@code tailrace.*}: whether Tailrace is enabled, its configuration file and the parts to
- * run. All other settings belong in the configuration file.
+ * run. {@link io.tailrace.spring.settings.SpringSettings} reads the keys of the configuration, and refuses unknown ones.
  *
  * @param enabled whether to create Tailrace's beans
  * @param config a path or resource location of the configuration file
  * @param parts the parts that run in this application; may be empty
  */
-@ConfigurationProperties(prefix = "tailrace", ignoreUnknownFields = false)
+@ConfigurationProperties(prefix = "tailrace")
 public record TailraceProperties(
         @DefaultValue("true") boolean enabled,
         @DefaultValue("classpath:tailrace.yml") String config,

@@ -1,28 +1,20 @@
 package io.tailrace.spring;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigCustomizer;
-import io.tailrace.runtime.config.ConfigFile;
-import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.parts.PartType;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.core.io.FileSystemResource;
-import org.springframework.core.io.Resource;
-import org.springframework.util.ResourceUtils;
 
 /**
  * Runs the engine, router or executor, as {@code tailrace.parts} selects, inside a Spring Boot application with its
@@ -34,27 +26,16 @@ import org.springframework.util.ResourceUtils;
 @EnableConfigurationProperties(TailraceProperties.class)
 public class TailraceRuntimeAutoConfiguration {
     @Bean
+    ConfigLoader tailraceConfigLoader(ConfigurableApplicationContext context) {
+        return new ConfigLoader(context);
+    }
+
+    @Bean
     @ConditionalOnMissingBean
     Tailrace.Builder tailraceBuilder(
-            ApplicationContext context, TailraceProperties properties, ObjectProvider<ConfigCustomizer> customizers)
+            ConfigLoader loader, TailraceProperties properties, ObjectProvider<ConfigCustomizer> customizers)
             throws IOException {
-        String location = properties.config();
-        // A plain path is a file, as $TAILRACE_CONFIG is for the command line.
-        Resource file =
-                ResourceUtils.isUrl(location) ? context.getResource(location) : new FileSystemResource(location);
-        if (!file.exists()) {
-            throw new StartRefused(
-                    location + " does not exist: set tailrace.config to a file or a classpath: location");
-        }
-        List<ConfigCustomizer> ordered = customizers.orderedStream().toList();
-        ConfigCustomizer all = root -> ordered.forEach(customizer -> customizer.customize(root));
-        try {
-            return file.isFile()
-                    ? Tailrace.builder(file.getFile().toPath(), all)
-                    : Tailrace.builder(ConfigFile.read(location, file.getContentAsString(StandardCharsets.UTF_8), all));
-        } catch (InvalidConfigException invalid) {
-            throw new StartRefused(String.valueOf(invalid.getMessage()));
-        }
+        return loader.load(properties.config(), customizers.orderedStream().toList());
     }
 
     @Bean

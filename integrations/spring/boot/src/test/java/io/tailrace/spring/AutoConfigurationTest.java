@@ -94,10 +94,10 @@ class AutoConfigurationTest {
 
     @Test
     void refusesUnknownPropertiesButNotEnvironmentVariables() {
-        runner.withPropertyValues("tailrace.executor.workers=3")
+        runner.withPropertyValues("tailrace.executor.wrokers=3")
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasStackTraceContaining("[tailrace.executor.workers] were left unbound"));
+                        .hasStackTraceContaining("did you mean tailrace.executor.workers?"));
         runner.withInitializer(context -> context.getEnvironment()
                         .getPropertySources()
                         .addFirst(new SystemEnvironmentPropertySource(
@@ -107,7 +107,7 @@ class AutoConfigurationTest {
 
     @Test
     void analyzerNamesTheMissingFile() {
-        OFFLINE.run(context -> assertThat(
+        OFFLINE.withPropertyValues("tailrace.config=classpath:tailrace.yml").run(context -> assertThat(
                         new StartRefusedAnalyzer().analyze(Objects.requireNonNull(context.getStartupFailure())))
                 .extracting("description")
                 .asString()

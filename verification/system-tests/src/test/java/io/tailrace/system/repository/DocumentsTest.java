@@ -79,6 +79,10 @@ class DocumentsTest {
     void yamlSamplesAreValidConfiguration() throws IOException {
         for (Path document : documents()) {
             for (MatchResult block : matches(YAML, document)) {
+                if (block.group(1).startsWith("# application.yml")) {
+                    // SpringSamplesTest binds these, in the module that has Spring Boot.
+                    continue;
+                }
                 Map<String, Object> tree = new HashMap<>(Map.of(
                         "namespace", "shop",
                         "source", Map.of("database", "shop", "user", "tailrace"),

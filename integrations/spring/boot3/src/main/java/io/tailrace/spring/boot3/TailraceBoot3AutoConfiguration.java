@@ -2,11 +2,12 @@ package io.tailrace.spring.boot3;
 
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigCustomizer;
+import io.tailrace.spring.DatabaseChoice;
 import io.tailrace.spring.SpringConnections;
 import io.tailrace.spring.TailraceLifecycle;
 import io.tailrace.spring.TailraceRuntimeAutoConfiguration;
 import java.util.Map;
-import javax.sql.DataSource;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.Health;
@@ -32,9 +33,9 @@ public class TailraceBoot3AutoConfiguration {
     static class JdbcConfiguration {
         @Bean
         @Order(0)
-        ConfigCustomizer tailraceJdbcConnection(ObjectProvider<JdbcConnectionDetails> details, DataSource pool) {
-            return root -> details.ifUnique(jdbc -> SpringConnections.addJdbc(
-                    root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool));
+        ConfigCustomizer tailraceJdbcConnection(ObjectProvider<JdbcConnectionDetails> details, ListableBeanFactory beans) {
+            return root -> details.ifUnique(jdbc -> DatabaseChoice.ifPrimary(beans).ifPresent(pool -> SpringConnections.addJdbc(
+                    root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool)));
         }
     }
 

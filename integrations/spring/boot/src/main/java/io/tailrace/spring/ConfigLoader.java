@@ -1,0 +1,110 @@
+package io.tailrace.spring;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.Problem;
+import io.tailrace.runtime.Tailrace;
+import io.tailrace.runtime.config.ConfigCustomizer;
+import io.tailrace.runtime.config.ConfigFile;
+import io.tailrace.runtime.config.InvalidConfigException;
+import io.tailrace.runtime.parts.RunningParts;
+import io.tailrace.spring.settings.SettingsTree;
+import io.tailrace.spring.settings.SpringSettings;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.io.FileSystemResource;
+import org.springframework.core.io.Resource;
+import org.springframework.util.ResourceUtils;
+
+/**
+ * Assembles the configuration from the optional file, Spring's properties, the customizer beans, and defaults that
+ * follow from Spring's own settings, in this order. Thread-safe.
+ */
+final class ConfigLoader {
+    private static final System.Logger LOG = System.getLogger(ConfigLoader.class.getName());
+    private static final List<String> STOP_TIMEOUT = List.of("executor", "stop-timeout");
+    private static final Duration LONGEST_STOP = Duration.ofMinutes(5);
+    private static final Duration SPRINGS_SHUTDOWN_PHASE = Duration.ofSeconds(30);
+
+    private final ConfigurableApplicationContext context;
+    private final SpringSettings settings;
+
+    /** Null if the application builds the configuration itself. */
+    private volatile @Nullable Map<String, Object> loaded;
+
+    ConfigLoader(ConfigurableApplicationContext context) {
+        this.context = context;
+        this.settings = new SpringSettings(context.getEnvironment());
+    }
+
+    Tailrace.Builder load(String location, List<ConfigCustomizer> customizers) throws IOException {
+        try {
+            Tailrace.Builder builder = read(location, root -> {
+                settings.applyTo(root);
+                customizers.forEach(customizer -> customizer.customize(root));
+                addDefaults(root);
+                loaded = root;
+            });
+            settings.requireKnown();
+            return builder;
+        } catch (InvalidConfigException invalid) {
+            Problem whole = new Problem("", OptionalInt.empty(), String.valueOf(invalid.getMessage()));
+            throw settings.refusal(location, invalid.problems().isEmpty() ? List.of(whole) : invalid.problems());
+        }
+    }
+
+    private Tailrace.Builder read(String location, ConfigCustomizer all) throws IOException {
+        // A plain path is a file, as $TAILRACE_CONFIG is for the command line.
+        Resource file =
+                ResourceUtils.isUrl(location) ? context.getResource(location) : new FileSystemResource(location);
+        if (location.isEmpty() || (!file.exists() && !context.getEnvironment().containsProperty("tailrace.config"))) {
+            return Tailrace.builder(ConfigFile.read("properties", "{}", all));
+        }
+        if (!file.exists()) {
+            throw new StartRefused(
+                    location + " does not exist: set tailrace.config to a file or a classpath: location");
+        }
+        return file.isFile()
+                ? Tailrace.builder(file.getFile().toPath(), all)
+                : Tailrace.builder(ConfigFile.read(location, file.getContentAsString(StandardCharsets.UTF_8), all));
+    }
+
+    private void addDefaults(Map<String, Object> root) {
+        Binder binder = Binder.get(context.getEnvironment());
+        SpringConnections.addJdbcOfPool(root, () -> DatabaseChoice.dataSource(context));
+        SpringConnections.addKafkaOfProperties(root, binder);
+        if (SettingsTree.get(root, STOP_TIMEOUT) == null) {
+            Duration phase = binder.bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
+                    .orElseGet(() -> SPRINGS_SHUTDOWN_PHASE);
+            long millis = Math.max(phase.minus(RunningParts.STOP_OVERHEAD).toMillis(), phase.toMillis() / 2);
+            SettingsTree.put(root, STOP_TIMEOUT, Math.min(millis, LONGEST_STOP.toMillis()) + "ms");
+        }
+    }
+
+    /** Whether the application has chosen the value at this path. */
+    boolean isSet(List<String> path) {
+        Map<String, Object> root = loaded;
+        return root == null || SettingsTree.get(root, path) != null;
+    }
+
+    /** Logs the properties that have no effect in this application. */
+    void warnOfUnused() {
+        boolean isReplaced = loaded == null;
+        List<String> unused = settings.names().stream()
+                .filter(name -> isReplaced || name.matches("tailrace\\.(http\\.|console\\.(host|port|users)).*"))
+                .toList();
+        if (!unused.isEmpty()) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "The properties {0} have no effect, because {1}.",
+                    unused,
+                    isReplaced ? "the application has its own Tailrace.Builder bean" : "embedded parts open no port");
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.tailrace.spring.settings;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and changes the maps and lists of a configuration. It copies nested ones, which may be immutable. Stateless. */
+public final class SettingsTree {
+    private SettingsTree() {}
+
+    /** Returns the value at a path of names and indexes, or null. */
+    public static @Nullable Object get(@Nullable Object tree, List<?> path) {
+        Object node = tree;
+        for (Object step : path) {
+            if (node instanceof List<?> list && step instanceof Integer index) {
+                node = index < list.size() ? list.get(index) : null;
+            } else {
+                node = node instanceof Map<?, ?> map ? map.get(step) : null;
+            }
+        }
+        return node;
+    }
+
+    /** Sets the value at a path, or removes it if the value is null. Skipped elements of a list are null. */
+    public static void put(Map<String, Object> map, List<?> path, @Nullable Object value) {
+        String name = path.get(0).toString();
+        Object changed = with(map.get(name), path.subList(1, path.size()), value);
+        if (changed == null) {
+            map.remove(name);
+        } else {
+            map.put(name, changed);
+        }
+        // The file may nest a name such as sasl.mechanism.
+        List<String> nested = List.of(name.split("\\.", -1));
+        if (nested.size() > 1 && changed instanceof String && get(map, nested) instanceof String) {
+            put(map, nested, null);
+        }
+    }
+
+    private static @Nullable Object with(@Nullable Object node, List<?> path, @Nullable Object value) {
+        if (path.isEmpty() || (node == null && value == null)) {
+            return value;
+        }
+        if (path.get(0) instanceof Integer index) {
+            List<@Nullable Object> list = new ArrayList<>();
+            if (node instanceof List<?> given) {
+                list.addAll(given);
+            }
+            while (list.size() <= index) {
+                list.add(null);
+            }
+            list.set(index, with(list.get(index), path.subList(1, path.size()), value));
+            return list;
+        }
+        Map<String, Object> map = new LinkedHashMap<>();
+        if (node instanceof Map<?, ?> given) {
+            given.forEach((name, child) -> map.put(String.valueOf(name), child));
+        } else if (node != null) {
+            // A value in the place of a section stays, so that it is reported.
+            return node;
+        }
+        put(map, path, value);
+        return map;
+    }
+
+    /** Spells the names of a path as the tree does, because an environment variable has no case, dots or hyphens. */
+    static List<Object> spelledAsIn(Map<String, Object> tree, List<Object> path) {
+        List<Object> spelled = new ArrayList<>();
+        for (Object step : path) {
+            Object known = step;
+            if (get(tree, spelled) instanceof Map<?, ?> map && !map.containsKey(step)) {
+                for (Object name : map.keySet()) {
+                    if (PropertyNames.uniform(name.toString()).equals(PropertyNames.uniform(step.toString()))) {
+                        known = name;
+                    }
+                }
+            }
+            spelled.add(known);
+        }
+        return spelled;
+    }
+}

@@ -1,0 +1,274 @@
+package io.tailrace.spring.settings;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.KeyDefinition;
+import io.tailrace.contract.config.Problem;
+import io.tailrace.contract.config.Surroundings;
+import io.tailrace.contract.config.TailraceConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.origin.Origin;
+import org.springframework.boot.origin.OriginLookup;
+import org.springframework.boot.origin.TextResourceOrigin;
+import org.springframework.core.env.CompositePropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/**
+ * The configuration keys that Spring's environment sets. They are read once, and then laid over the optional file. As
+ * in Boot, sections are merged, while a list comes from one property source alone. Immutable.
+ */
+public final class SpringSettings {
+    /**
+     * Stands for a value whose placeholder Spring cannot resolve. It is invalid for every key, and so is reported only if
+     * no profile, test or service connection replaces it.
+     */
+    private static final String UNRESOLVED = "${";
+
+    private static final Map<String, String> ADVICE_IF_MISSING = Map.of(
+            "namespace", "; choose a name such as shop, with which the names of topics begin",
+            "kafka.bootstrap-servers", "; set it, or spring.kafka.bootstrap-servers");
+
+    private final ConfigurableEnvironment environment;
+
+    /** The last one has the highest precedence. */
+    private final List<Setting> settings = new ArrayList<>();
+
+    private final List<String> unknown = new ArrayList<>();
+
+    /** One property. A null value restores the key's default. */
+    private record Setting(Property property, List<Object> path, @Nullable Object value) {
+        String key() {
+            return path.stream().map(Object::toString).collect(Collectors.joining("."));
+        }
+
+        /** Returns the path of the outermost list that this is part of, or else its own path. */
+        List<Object> replaces() {
+            return path.stream().takeWhile(String.class::isInstance).toList();
+        }
+    }
+
+    private record Property(PropertySource<?> source, String name) {
+        boolean isVariable() {
+            return source instanceof SystemEnvironmentPropertySource && name.matches("(?i)tailrace_.*");
+        }
+
+        /** The process has variables for other purposes, such as TAILRACE_JAVA_OPTS. */
+        boolean mayBeUnknown() {
+            return source instanceof SystemEnvironmentPropertySource
+                    || source.getName().equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
+        }
+
+        @Nullable
+        Origin origin() {
+            return OriginLookup.getOrigin(source, name);
+        }
+
+        String place() {
+            if (isVariable()) {
+                return "environment variable " + name;
+            }
+            return origin() instanceof TextResourceOrigin text ? text.toString() : source.getName();
+        }
+    }
+
+    public SpringSettings(ConfigurableEnvironment environment) {
+        this.environment = environment;
+        environment.getPropertySources().forEach(this::readSource);
+    }
+
+    private void readSource(PropertySource<?> source) {
+        if (source instanceof CompositePropertySource composite) {
+            composite.getPropertySources().forEach(this::readSource);
+        } else if (!ConfigurationPropertySources.isAttachedConfigurationPropertySource(source)) {
+            settings.addAll(
+                    0,
+                    namesIn(source).stream()
+                            .map(name -> new Property(source, name))
+                            .filter(property -> property.isVariable() || property.name().matches("(?is)tailrace\\..*"))
+                            .flatMap(property -> read(property).stream())
+                            .toList());
+        }
+    }
+
+    private static List<String> namesIn(PropertySource<?> source) {
+        if (source instanceof EnumerablePropertySource<?> listed) {
+            return Arrays.asList(listed.getPropertyNames());
+        }
+        return PropertyNames.KEYS.stream()
+                .map(key -> PropertyNames.PREFIX + key.path())
+                .filter(name -> name.matches("[a-z.-]+") && source.containsProperty(name))
+                .toList();
+    }
+
+    private Optional<Setting> read(Property property) {
+        String name = property.name();
+        Optional<PropertyNames.Match> match = PropertyNames.find(name, property.isVariable());
+        if (match.isPresent() && SpringKeys.ALL.contains(match.get().key())) {
+            return Optional.empty();
+        }
+        Object value = Objects.requireNonNullElse(property.source().getProperty(name), "");
+        // Kubernetes sets TAILRACE_CONSOLE_PORT to the address of a service named tailrace-console.
+        if (name.endsWith("_PORT") && value.toString().matches("(tcp|udp|sctp)://.*")) {
+            return Optional.empty();
+        }
+        if (match.isPresent()) {
+            return match.map(found -> new Setting(property, found.path(), convert(found, property, value)));
+        }
+        boolean isSection = PropertyNames.isSection(name);
+        if (isSection && value.toString().matches("|\\{}|\\[]")) {
+            return PropertyNames.findList(name).map(path -> new Setting(property, path, null));
+        }
+        if (!property.mayBeUnknown()) {
+            // YAML reads {password:secret} as a name.
+            String displayed = name.replaceFirst("(?s)[:=\\s].*", "");
+            String problem = isSection ? "must be a section with nested keys" : describeUnknown(name, displayed);
+            unknown.add("%s: %s (%s)".formatted(displayed, problem, property.place()));
+        }
+        return Optional.empty();
+    }
+
+    private static String describeUnknown(String name, String displayed) {
+        if (!displayed.equals(name)) {
+            return "must be written key: value, with a space after the colon";
+        }
+        return "is not known"
+                + PropertyNames.suggest(name).map(known -> "; did you mean " + known + "?").orElse("");
+    }
+
+    private @Nullable Object convert(PropertyNames.Match match, Property property, Object value) {
+        KeyDefinition key = match.key();
+        String written = PropertyValues.asWritten(key, value, property.origin());
+        boolean isList = key.kind() == KeyDefinition.Kind.LIST;
+        try {
+            if (isList) {
+                String text = environment.resolveRequiredPlaceholders(written);
+                return match.path().get(match.path().size() - 1) instanceof Integer
+                        ? text
+                        : Arrays.stream(text.split(",", -1)).map(String::strip).filter(each -> !each.isEmpty()).toList();
+            }
+            String text = PropertyValues.translate(key, PropertyValues.resolve(written, environment));
+            return text.isEmpty() && key.kind() != KeyDefinition.Kind.TEXT ? null : text;
+        } catch (IllegalArgumentException unresolved) {
+            // Any text would be a valid element of a list.
+            return isList ? Map.of(UNRESOLVED, "") : UNRESOLVED;
+        }
+    }
+
+    /** Returns the properties that are set, without those that only Spring has. */
+    public List<String> names() {
+        return settings.stream().map(setting -> PropertyNames.PREFIX + setting.key()).distinct().toList();
+    }
+
+    /** Overrides the keys of a file. A variable that the file uses in a placeholder means only what the file makes of it. */
+    public void applyTo(Map<String, Object> root) {
+        String file = root.toString();
+        Set<List<Object>> replaced = new HashSet<>();
+        for (Setting given : settings) {
+            Property property = given.property();
+            Setting setting = given;
+            if (property.isVariable()) {
+                if (file.contains("${" + property.name() + "}") || file.contains("${" + property.name() + ":")) {
+                    continue;
+                }
+                setting = new Setting(property, SettingsTree.spelledAsIn(root, given.path()), given.value());
+            }
+            if (replaced.add(List.of(property.source(), setting.replaces()))) {
+                SettingsTree.put(root, setting.replaces(), null);
+            }
+            SettingsTree.put(root, setting.path(), setting.value());
+        }
+    }
+
+    /** Reads the tables and the outbox mode, which is all that a client needs. The other settings are dummies. */
+    public TailraceConfig forClient() {
+        Map<String, Object> all = new HashMap<>();
+        applyTo(all);
+        Map<String, Object> root = new HashMap<>();
+        root.put("namespace", "unused");
+        root.put("source", Map.of("database", "unused", "user", "unused"));
+        root.put("kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
+        Object source = all.containsKey("source") ? all.get("source") : SettingsTree.get(all, List.of("sources", 0));
+        SettingsTree.put(root, List.of("source", "tables"), SettingsTree.get(source, List.of("tables")));
+        SettingsTree.put(root, List.of("outbox"), all.get("outbox"));
+        return validate(root);
+    }
+
+    private TailraceConfig validate(Map<String, Object> root) {
+        TailraceConfig config = ConfigReader.read(root, Map.of(), new OnlyFiles()).match(valid -> valid, problems -> {
+            throw refusal("", problems);
+        });
+        requireKnown();
+        return config;
+    }
+
+    /** Throws {@link StartRefused} if a property is no key. */
+    public void requireKnown() {
+        if (!unknown.isEmpty()) {
+            throw refusal("", List.of());
+        }
+    }
+
+    /** Lists the unknown properties and the given problems, each with the place where it was set. */
+    public StartRefused refusal(String file, List<Problem> problems) {
+        List<String> lines = new ArrayList<>(unknown);
+        problems.forEach(problem -> lines.add(describe(file, problem)));
+        return new StartRefused("the settings have %s%n  %s"
+                .formatted(
+                        lines.size() == 1 ? "1 problem" : lines.size() + " problems",
+                        String.join(System.lineSeparator() + "  ", lines)));
+    }
+
+    private String describe(String file, Problem problem) {
+        String key = problem.key().replace("[", ".").replace("]", "");
+        String name = key.isEmpty() ? "" : PropertyNames.PREFIX + problem.key() + ": ";
+        List<Setting> within = settings.stream()
+                .filter(setting -> setting.key().startsWith(key + ".")
+                        || PropertyNames.uniform(setting.key()).equals(PropertyNames.uniform(key)))
+                .toList();
+        if (problem.message().equals("is missing")) {
+            return name + problem.message() + ADVICE_IF_MISSING.getOrDefault(key, "");
+        }
+        if (within.isEmpty()) {
+            return problem.line().isPresent() ? file + ", " + problem : name + problem.message();
+        }
+        Setting last = within.get(within.size() - 1);
+        return within.stream()
+                .filter(setting -> setting.replaces().equals(last.replaces())
+                        && setting.property().source().equals(last.property().source()))
+                .filter(setting -> UNRESOLVED.equals(setting.value()) || setting.value() instanceof Map)
+                .findFirst()
+                .map(setting -> name + "has a placeholder without a value (" + setting.property().place() + ")")
+                .orElse(name + problem.message() + " (" + last.property().place() + ")");
+    }
+
+    /** Spring has resolved the variables already. */
+    private static final class OnlyFiles implements Surroundings {
+        @Override
+        public Optional<String> variable(String name) {
+            return Optional.empty();
+        }
+
+        @Override
+        public String file(String path) throws IOException {
+            return Files.readString(Path.of(path));
+        }
+    }
+}
