@@ -33,6 +33,10 @@ public final class SpringTransactions implements Transactions {
         this.manager = manager;
     }
 
+    PlatformTransactionManager manager() {
+        return manager;
+    }
+
     DataSource dataSource() {
         return dataSource;
     }

@@ -1,5 +1,6 @@
 package io.tailrace.spring;
 
+import org.springframework.core.env.Environment;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
@@ -10,17 +11,15 @@ import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.handler.Upcaster;
-import javax.sql.DataSource;
-import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
-import org.springframework.transaction.PlatformTransactionManager;
 
-/** Collects handler, interceptor, upcaster and schedule beans in their {@code @Order}. */
+/** Collects handler, interceptor, upcaster and schedule beans in their {@code @Order}, and the annotated methods of all beans. */
 @AutoConfiguration(after = TailraceAutoConfiguration.class)
 @ConditionalOnClass(Handlers.class)
 @ConditionalOnBean(TailraceTemplate.class)
@@ -33,26 +32,33 @@ import org.springframework.transaction.PlatformTransactionManager;
 })
 public class TailraceHandlersAutoConfiguration {
     @Bean
+    static HandlerBeans tailraceHandlerBeans(ConfigurableListableBeanFactory beans) {
+        return new HandlerBeans(beans);
+    }
+
+    @Bean
     @ConditionalOnMissingBean(Transactions.class)
-    SpringTransactions tailraceTransactions(DataSource dataSource, PlatformTransactionManager manager) {
-        return new SpringTransactions(dataSource, manager);
+    SpringTransactions tailraceTransactions(TailraceDatabase database) {
+        return new SpringTransactions(database.dataSource(), database.transactionManager());
     }
 
     @Bean
     @ConditionalOnMissingBean
-    Handlers tailraceHandlers(ListableBeanFactory beans, Transactions transactions) {
+    Handlers tailraceHandlers(ConfigurableListableBeanFactory beans, Transactions transactions, HandlerBeans methods, Environment environment) {
+        var advice = new HandlerAdvice(beans, transactions instanceof SpringTransactions spring ? spring.manager() : null);
         Handlers.Builder builder = Handlers.builder().transactions(transactions);
         beans.getBeanProvider(CommandHandler.class)
                 .orderedStream()
-                .map(ProxiedHandlers::adapt)
+                .map(advice::checkCommandHandler)
                 .forEach(builder::add);
-        beans.getBeanProvider(EventHandler.class).orderedStream().forEach(builder::add);
+        beans.getBeanProvider(EventHandler.class).orderedStream().map(advice::checkEventHandler).forEach(builder::add);
         beans.getBeanProvider(CommandInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(EventInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(RunInterceptor.class).orderedStream().forEach(builder::aroundRuns);
         beans.getBeanProvider(Upcaster.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(Schedule.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(PayloadCodec.class).ifAvailable(builder::payloadCodec);
+        methods.addTo(builder, environment, advice);
         return builder.build();
     }
 }

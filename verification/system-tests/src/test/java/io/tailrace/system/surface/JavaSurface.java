@@ -39,6 +39,7 @@ final class JavaSurface {
     private static final List<String> PACKAGES = List.of(
             "io.tailrace.client",
             "io.tailrace.executor.handler",
+            "io.tailrace.executor.method",
             "io.tailrace.executor.payload",
             "io.tailrace.jackson3",
             "io.tailrace.spring.test",

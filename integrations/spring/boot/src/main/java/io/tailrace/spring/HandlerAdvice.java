@@ -1,0 +1,153 @@
+package io.tailrace.spring;
+
+import io.tailrace.executor.handler.CommandContext;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.EventPayloadHandler;
+import io.tailrace.executor.handler.ExternalContext;
+import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.PayloadHandler;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.TransactionManagementConfigurer;
+import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
+import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.util.ClassUtils;
+
+/** Finds the Spring annotations on a handler that cannot hold, because the executor has already begun its transaction. */
+final class HandlerAdvice {
+    private static final System.Logger LOG = System.getLogger(HandlerAdvice.class.getName());
+    private static final Method HANDLE = ClassUtils.getMethod(CommandHandler.class, "handle", CommandContext.class);
+
+    /** A harmful annotation would separate the handler's effect from the row's completion, or fail each run. Spring ignores the others. */
+    record Conflict(String problem, boolean harmful) {}
+
+    private final AnnotationTransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
+    private final BeanFactory beans;
+    private final @Nullable TransactionManager manager;
+
+    /** The manager is that of the handlers' transactions, or null if the application begins them in its own way. */
+    HandlerAdvice(ConfigurableListableBeanFactory beans, @Nullable TransactionManager manager) {
+        attributes.setEmbeddedValueResolver(new EmbeddedValueResolver(beans));
+this.beans = beans;
+        this.manager = manager;
+    }
+
+    /** Warns of a bean's conflicts. Harmful advice that the default {@code handle} bypasses stays bypassed, as applications rely on. */
+    CommandHandler checkCommandHandler(CommandHandler bean) {
+        Class<?> target = AopProxyUtils.ultimateTargetClass(bean);
+        Class<?> owner = ClassUtils.getMostSpecificMethod(HANDLE, target).getDeclaringClass();
+        Method written = HANDLE;
+        if (owner == PayloadHandler.class) {
+            written = ClassUtils.getMethod(owner, "handle", Object.class, CommandContext.class);
+        } else if (owner == ExternalHandler.class) {
+            written = ClassUtils.getMethod(owner, "call", ExternalContext.class);
+        }
+        Optional<Conflict> conflict = find(written, target, bean instanceof ExternalHandler);
+        boolean bypassed = !written.equals(HANDLE) && conflict.filter(Conflict::harmful).isPresent();
+        if (conflict.isPresent()) {
+            warn(target, written, conflict.get().problem() + (bypassed ? ". Until then, none of the method's advice applies" : ""));
+        }
+        return bypassed ? bean : ProxiedHandlers.adapt(bean);
+    }
+
+    /** Warns of a bean's conflicts, and returns it. */
+    EventHandler checkEventHandler(EventHandler bean) {
+        Class<?> target = AopProxyUtils.ultimateTargetClass(bean);
+        Method written = bean instanceof EventPayloadHandler
+                ? ClassUtils.getMethod(EventPayloadHandler.class, "handle", Object.class, EventContext.class)
+                : ClassUtils.getMethod(EventHandler.class, "handle", EventContext.class);
+        find(written, target, false).ifPresent(conflict -> warn(target, written, conflict.problem()));
+        return bean;
+    }
+
+    Optional<Conflict> find(Method method, Class<?> target, boolean external) {
+        if (AnnotatedElementUtils.hasAnnotation(AopUtils.getMostSpecificMethod(method, target), Async.class)
+                || AnnotatedElementUtils.hasAnnotation(target, Async.class)) {
+            return Optional.of(new Conflict("with @Async the row would be completed before the work is done; remove it", true));
+        }
+        TransactionAttribute attribute = attributes.getTransactionAttribute(method, target);
+        if (attribute == null) {
+            return Optional.empty();
+        }
+        if (external) {
+            return attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_MANDATORY
+                    ? Optional.of(new Conflict("an external handler is called without a transaction; remove propagation MANDATORY", true))
+                    : Optional.empty();
+        }
+        List<String> settings = harmfulSettings(attribute);
+        boolean harmful = !settings.isEmpty();
+        settings.addAll(ignoredSettings(attribute));
+        return settings.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Conflict(
+                        "it runs in its row's transaction, so @Transactional cannot have " + String.join(" or ", settings)
+                                + "; give the method a @Transactional without that, or move the work to an external handler", harmful));
+    }
+
+    private List<String> harmfulSettings(TransactionAttribute attribute) {
+        List<String> settings = new ArrayList<>();
+        Stream.of(Propagation.REQUIRES_NEW, Propagation.NOT_SUPPORTED, Propagation.NEVER)
+                .filter(each -> each.value() == attribute.getPropagationBehavior())
+                .forEach(each -> settings.add("propagation " + each));
+        if (manager != null && !manager.equals(managerOf(attribute))) {
+            settings.add("another transaction manager than Tailrace's");
+        }
+        return settings;
+    }
+
+    private static List<String> ignoredSettings(TransactionAttribute attribute) {
+        List<String> settings = new ArrayList<>();
+        Stream.of(Isolation.REPEATABLE_READ, Isolation.SERIALIZABLE)
+                .filter(each -> each.value() == attribute.getIsolationLevel())
+                .forEach(each -> settings.add("isolation " + each));
+        if (attribute.isReadOnly()) {
+            settings.add("readOnly");
+        }
+        if (attribute.getTimeout() != TransactionDefinition.TIMEOUT_DEFAULT) {
+            settings.add("a timeout");
+        }
+        if (attribute instanceof RuleBasedTransactionAttribute rules
+                && rules.getRollbackRules().stream().anyMatch(NoRollbackRuleAttribute.class::isInstance)) {
+            settings.add("noRollbackFor");
+        }
+        return settings;
+    }
+
+    private @Nullable TransactionManager managerOf(TransactionAttribute attribute) {
+        String qualifier = attribute.getQualifier();
+        if (qualifier == null || qualifier.isEmpty()) {
+            var configurer = beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
+            return configurer == null ? beans.getBeanProvider(TransactionManager.class).getIfUnique() : configurer.annotationDrivenTransactionManager();
+        }
+        try {
+            return BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, qualifier);
+        } catch (NoSuchBeanDefinitionException e) {
+            return null;
+        }
+    }
+
+    private static void warn(Class<?> target, Method method, String problem) {
+        LOG.log(System.Logger.Level.WARNING, target.getName() + "." + method.getName() + ": " + problem);
+    }
+}
