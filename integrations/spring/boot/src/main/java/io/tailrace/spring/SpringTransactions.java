@@ -1,9 +1,12 @@
 package io.tailrace.spring;
 
+import io.tailrace.executor.handler.CommandContext;
+import io.tailrace.executor.handler.RunningCommand;
 import io.tailrace.executor.handler.Transactions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -15,6 +18,7 @@ import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Runs handlers in Spring transactions, so that their repository writes commit together with the completion of the
@@ -63,6 +67,7 @@ public final class SpringTransactions implements Transactions {
         private final TransactionStatus status;
         private final Connection connection;
         private boolean committed;
+        private @Nullable CommandContext handled;
 
         OpenTransaction(TransactionStatus status, Connection connection) {
             this.status = status;
@@ -76,6 +81,8 @@ public final class SpringTransactions implements Transactions {
 
         @Override
         public void flush() {
+            // The executor flushes within the handler's call, and commits after it.
+            handled = RunningCommand.current().orElse(null);
             if (status.isRollbackOnly()) {
                 throw new UnexpectedRollbackException("The handler's transaction is marked rollback-only. "
                         + "Do not catch exceptions from @Transactional methods, or list them in noRollbackFor.");
@@ -88,7 +95,7 @@ public final class SpringTransactions implements Transactions {
             // Registered now, so that it runs after the application's callbacks.
             TransactionSynchronizationManager.registerSynchronization(new CommitListener());
             try {
-                manager.commit(status);
+                commitAsHandler();
             } catch (RuntimeException e) {
                 if (!committed) {
                     throw e;
@@ -102,6 +109,22 @@ public final class SpringTransactions implements Transactions {
             if (!committed) {
                 throw new UnexpectedRollbackException(
                         "The handler's transaction was marked rollback-only and rolled back");
+            }
+        }
+
+        /** Gives the handler's origin to the rows that the commit's callbacks and flush write. */
+        private void commitAsHandler() {
+            if (handled == null) {
+                manager.commit(status);
+                return;
+            }
+            try {
+                RunningCommand.within(handled, () -> {
+                    manager.commit(status);
+                    return status;
+                });
+            } catch (Exception e) {
+                ReflectionUtils.rethrowRuntimeException(e);
             }
         }
 

@@ -31,6 +31,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 @Conditional(DatabaseChoice.IsClear.class)
 @EnableConfigurationProperties(TailraceProperties.class)
 @Import({
+    TransactionEnds.ManagerBeans.class,
     OriginConfigurations.FromSecurity.class,
     OriginConfigurations.FromHandler.class,
     OriginConfigurations.FromTenant.class,

@@ -3,6 +3,7 @@ package io.tailrace.spring;
 import io.tailrace.client.Command;
 import io.tailrace.client.CommandChange;
 import io.tailrace.client.Event;
+import io.tailrace.client.InboxOutcome;
 import io.tailrace.client.RowType;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.TailraceCommand;
@@ -14,12 +15,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -29,6 +30,7 @@ public class TailraceTemplate {
     private final DataSource dataSource;
     private final JdbcTemplate jdbc;
     private final TransactionTemplate mandatory;
+    private final TransactionTemplate required;
     private final PayloadWriter payloads;
 
     /** Creates a template. The manager must manage the transactions of this data source. */
@@ -49,6 +51,8 @@ public class TailraceTemplate {
         jdbc = new JdbcTemplate(dataSource);
         mandatory = new TransactionTemplate(manager);
         mandatory.setPropagationBehavior(TransactionDefinition.PROPAGATION_MANDATORY);
+        required = new TransactionTemplate(manager);
+        TransactionEnds.watch(manager);
     }
 
     /**
@@ -155,19 +159,44 @@ public class TailraceTemplate {
         return write(connection -> client.commands().runNow(connection, id));
     }
 
+    /**
+     * Runs the work unless the consumer has already handled the event. The work commits together with the inbox's record
+     * of the event, in the caller's transaction on Tailrace's data source, or else in a new one.
+     *
+     * @param consumer a lasting name of 1 to 60 characters of a-z, 0-9, '_' and '-'; each name handles an event once
+     * @param eventId the record's {@code ce_id} header
+     * @return whether the work ran
+     * @throws CannotAcquireLockException if another transaction is handling the event; try again, as it may roll back
+     */
+    public boolean once(String consumer, UUID eventId, Runnable work) {
+        InboxOutcome outcome = required.execute(
+                status -> write(connection -> client.inbox().once(connection, consumer, eventId, work::run)));
+        if (outcome == InboxOutcome.RUNNING) {
+            throw new CannotAcquireLockException(
+                    "Another transaction of %s is handling the event %s. Try again.".formatted(consumer, eventId));
+        }
+        return outcome == InboxOutcome.RAN;
+    }
+
     private <T> T write(ConnectionCallback<T> statement) {
-        if (!TransactionSynchronizationManager.isActualTransactionActive()
-                || !TransactionSynchronizationManager.hasResource(dataSource)) {
+        Object holder = TransactionSynchronizationManager.getResource(dataSource);
+        if (!TransactionSynchronizationManager.isActualTransactionActive() || holder == null) {
             throw new IllegalTransactionStateException("No transaction is active on Tailrace's DataSource. "
                     + "Call from a @Transactional method whose transaction manager uses that DataSource.");
         }
-        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
+        OrmCallback callback = OrmCallback.current();
+        if (!TransactionSynchronizationManager.isSynchronizationActive() || TransactionEnds.hasEnded(holder, callback)) {
             throw new IllegalTransactionStateException(
                     "The transaction has already ended, so the row would not be committed. "
                             + "Use @EventListener, the phase BEFORE_COMMIT or a REQUIRES_NEW transaction.");
         }
-        // An ORM's buffered writes must take their row locks before the insert.
-        mandatory.executeWithoutResult(TransactionStatus::flush);
+        mandatory.executeWithoutResult(status -> {
+            // An ORM's buffered writes take their row locks before the insert. A callback's row cannot wait for that,
+            // because nothing runs between the commit's flush and the commit.
+            if (callback == OrmCallback.NONE) {
+                status.flush();
+            }
+        });
         return Objects.requireNonNull(jdbc.execute(statement));
     }
 }

@@ -1,0 +1,51 @@
+package io.tailrace.spring.kafka;
+
+import java.lang.System.Logger.Level;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+/** Reports the records that one listener did not handle. Thread-safe. */
+final class ListenerLog {
+    private static final System.Logger LOG = System.getLogger(ListenerLog.class.getName());
+
+    /** Bounds the memory if a producer makes up names. */
+    private static final int MAX_NAMES = 1000;
+
+    private final String listener;
+    private final Set<String> reportedNames = ConcurrentHashMap.newKeySet();
+
+    ListenerLog(String listener) {
+        this.listener = listener;
+    }
+
+    void notTaken(ConsumerRecord<?, ?> record, String name) {
+        if (reportedNames.size() > MAX_NAMES) {
+            reportedNames.clear();
+        }
+        if (reportedNames.add(name)) {
+            LOG.log(
+                    Level.INFO,
+                    "%s has no method for %s and skips such events, first at %s".formatted(listener, name, place(record)));
+        }
+    }
+
+    void skipped(ConsumerRecord<?, ?> record, String problem) {
+        LOG.log(
+                Level.ERROR,
+                "%s skipped the record at %s, because %s. To read it again, reset the group to that offset"
+                        .formatted(listener, place(record), problem));
+    }
+
+    void failed(ConsumerRecord<?, ?> record, @Nullable Exception failure, int attempt) {
+        LOG.log(
+                Level.WARNING,
+                "%s failed in attempt %d at %s and will try again. Later records wait".formatted(listener, attempt, place(record)),
+                attempt == 1 ? failure : null);
+    }
+
+    private static String place(ConsumerRecord<?, ?> record) {
+        return "topic=%s partition=%d offset=%d".formatted(record.topic(), record.partition(), record.offset());
+    }
+}
