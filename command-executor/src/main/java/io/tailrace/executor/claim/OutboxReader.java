@@ -61,6 +61,15 @@ public final class OutboxReader {
         return Optional.ofNullable(read(connection, find, List.of(id)).get(id));
     }
 
+    /** Reads the oldest event with an id that must exist. A subscription skips the later ones. */
+    public OutboxEntry first(Connection connection, UUID id) throws SQLException {
+        return Sql.one(
+                connection,
+                find + " ORDER BY occurred_at LIMIT 1",
+                OutboxReader::readEvent,
+                connection.createArrayOf("uuid", new UUID[] {id}));
+    }
+
     /** Omits an id that several rows share, because it does not identify one event. */
     private static Map<UUID, OutboxEntry> read(Connection connection, String select, Collection<UUID> ids)
             throws SQLException {

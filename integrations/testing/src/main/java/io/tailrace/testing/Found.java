@@ -1,11 +1,12 @@
 package io.tailrace.testing;
 
+import java.util.function.Predicate;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * An immutable list of events, commands or command runs, with assertions on its size. A failed assertion throws an
+ * An immutable list of events, commands or runs, with assertions on its size. A failed assertion throws an
  * {@link AssertionError} that lists all entries, including those that were filtered out.
  *
  * @param <R> the entry type
@@ -28,10 +29,11 @@ public final class Found<R extends Named> extends AbstractList<R> {
 
     /** Returns the entries with exactly this name. */
     public Found<R> named(String name) {
-        return new Found<>(
-                description + " named '" + name + "'",
-                rows.stream().filter(row -> row.name().equals(name)).toList(),
-                unfiltered);
+        return filter("named '" + name + "'", row -> row.name().equals(name));
+    }
+
+    Found<R> filter(String condition, Predicate<R> test) {
+        return new Found<>(description + " " + condition, rows.stream().filter(test).toList(), unfiltered);
     }
 
     /**

@@ -35,14 +35,16 @@ final class SqlClock {
                 + " AS $$ SELECT pg_catalog." + builtin + "() + current_setting('" + OFFSET_SETTING + "')::interval $$";
     }
 
-    /** Creates the functions if they do not exist. */
-    static void install(Connection connection) throws SQLException {
+    /** Creates the functions if they do not exist, and returns whether it did. */
+    static boolean install(Connection connection) throws SQLException {
         String exists = "SELECT to_regprocedure('" + SCHEMA + ".statement_timestamp()') IS NOT NULL";
         if (!Rows.list(connection, exists, row -> row.getBoolean(1)).get(0)) {
             try (Statement statement = connection.createStatement()) {
                 statement.execute(String.join(";", INSTALL_STATEMENTS));
             }
+            return true;
         }
+        return false;
     }
 
     interface Work<T, E extends Exception> {

@@ -1,5 +1,10 @@
 package io.tailrace.testing;
 
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.executor.DeclaredSettings;
+import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.payload.Payloads;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.client.Command;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
@@ -26,11 +31,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets application tests inspect published events and scheduled commands, and run command handlers, without Kafka. It
+ * Lets application tests inspect published events and scheduled commands, and run their handlers, without Kafka. It
  * needs one connection to a migrated database and leaves no threads running. Failed assertions throw {@link
  * AssertionError}, so any test framework works.
  *
- * <p>This class never opens, commits, rolls back or closes the connection. Commands run sequentially in the test's
+ * <p>This class never opens, commits, rolls back or closes the connection. Handlers run sequentially in the test's
  * transaction, each in a savepoint, so a final rollback undoes everything. Runs use the same SQL functions and rules as
  * an executor, except that retry delays have no jitter.
  *
@@ -38,27 +43,35 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TailraceTesting {
 
-    /** Stops {@link #drain} when a handler keeps scheduling commands that are due immediately. */
-    private static final int MAX_ROUNDS = 1_000;
+    /** Nothing connects to these addresses. */
+    private static final TailraceConfig DEFAULTS = ConfigReader.readOrThrow(Map.of(
+            "namespace", "test",
+            "source", Map.of("database", "unused", "user", "unused"),
+            "kafka", Map.of("bootstrap-servers", "unused.invalid:9092")));
 
     private final Connection connection;
-    private final Handlers handlers;
-    private final OriginProvider origin;
-    private final TableNames tables;
+    private final PayloadCodec codec;
+    private final TailraceClient client;
     private final Rows queries;
-    private final TestCommandRunner runner;
+    private final TestExecutor executor;
     private final TestSchedules schedules;
-    private final @Nullable OrmSession session;
+    private final TestSubscriptions subscriptions;
+    private final TestTransactions transactions;
     private final TestClock clock = new TestClock();
 
     private TailraceTesting(Builder builder) {
+        TableNames tables = builder.tables;
+        OrmSession session = builder.session;
+        Handlers handlers = session == null ? builder.handlers : FlushInterceptor.addTo(builder.handlers, session);
+        TailraceConfig config = DeclaredSettings.apply(builder.config, handlers);
         this.connection = builder.connection;
-        this.session = builder.session;
-        this.handlers = session == null ? builder.handlers : FlushInterceptor.addTo(builder.handlers, session);
-        this.origin = builder.origin;
-        this.tables = builder.tables;
-        this.queries = new Rows(builder.tables);
-        this.runner = new TestCommandRunner(connection, queries, handlers, builder.tables, builder.executor, clock);
+        this.transactions = builder.transactions;
+        this.codec = handlers.payloadCodec().orElse(Payloads.DEFAULT_CODEC);
+        this.client = TailraceClient.builder().tables(tables).origin(builder.origin).build();
+        this.queries = new Rows(tables);
+        this.subscriptions = new TestSubscriptions(handlers.events(), config.subscriptions());
+        var runner = new TestRowRunner(connection, queries, handlers, tables, config.executor(), subscriptions, clock);
+        this.executor = new TestExecutor(handlers, runner, transactions, session);
         this.schedules = new TestSchedules(
                 connection,
                 tables,
@@ -93,7 +106,7 @@ public final class TailraceTesting {
 
     /** Returns the commands visible to this connection, in insertion order. */
     public Found<ScheduledCommand> scheduled() throws SQLException {
-        return new Found<>("command scheduled", queries.commands(connection));
+        return new Found<>("command scheduled", executor.read(() -> queries.commands(connection)));
     }
 
     /** Returns the scheduled commands with the given name. */
@@ -101,12 +114,17 @@ public final class TailraceTesting {
         return scheduled().named(name);
     }
 
+    /** Returns the payloads of the commands with the name and version of the type's {@code @TailraceCommand}. */
+    public <T> FoundPayloads<T, ScheduledCommand> scheduled(Class<T> type) throws SQLException {
+        return FoundPayloads.ofCommands(scheduled(), type, codec);
+    }
+
     /**
      * Returns the outbox rows visible to this connection, in insertion order. Events sent as WAL messages are not
      * included.
      */
     public Found<PublishedEvent> published() throws SQLException {
-        return new Found<>("event published", queries.events(connection));
+        return new Found<>("event published", executor.read(() -> queries.events(connection)));
     }
 
     /** Returns the published events with the given name. */
@@ -114,42 +132,43 @@ public final class TailraceTesting {
         return published().named(name);
     }
 
+    /** Returns the payloads of the events with the name and version of the type's {@code @TailraceEvent}. */
+    public <T> FoundPayloads<T, PublishedEvent> published(Class<T> type) throws SQLException {
+        return FoundPayloads.ofEvents(published(), type, codec);
+    }
+
     /**
-     * Runs due commands until none is left, including commands that the handlers schedule.
+     * Handles due commands and events until none is left, including those that the handlers write.
      *
-     * <p>Commands run in order of due time, by the test clock. A command that waits for a retry blocks later commands
-     * of its key. Commands that are paused or have no handler stay pending, so that the test can inspect them.
+     * <p>Commands run in order of due time, by the test clock. Each subscription then gets its events in insertion
+     * order. A row that waits for a retry blocks later rows of its key.
+     * Rows that are paused or have no handler stay pending, so that the test can inspect them.
      * After {@link #startSchedules}, it also inserts the commands of schedules that are due.
      *
      * @return the runs, in order
-     * @throws IllegalStateException if the connection is in autocommit mode, or commands are still due after 1,000
+     * @throws IllegalStateException if the connection is in autocommit mode, or rows are still due after 1,000
      *     rounds
      * @throws SQLException if the transaction is no longer usable
      */
     public Found<Run> drain() throws SQLException {
+        return drain(true);
+    }
+
+    private Found<Run> drain(boolean withEvents) throws SQLException {
         requireTransaction();
-        List<Run> all = new ArrayList<>();
-        try (HandlerWatchdog guard = new HandlerWatchdog()) {
-            int previousCount = -1;
-            Instant now = now();
-            int rounds = 0;
-            while (all.size() > previousCount) {
-                // A schedule's backlog can take more rounds, but it ends.
-                if (!schedules.insertDue(now) && rounds++ == MAX_ROUNDS) {
-                    throw new IllegalStateException(
-                            ("commands are still due after %d rounds; check for a handler that keeps scheduling commands without a "
-                                            + "delay. Last run: %s")
-                                    .formatted(MAX_ROUNDS, all.get(all.size() - 1)));
-                }
-                previousCount = all.size();
-                for (Rows.Due row : queries.findDue(connection, clock.fixedTime())) {
-                    if (handlers.find(row.name()).isPresent()) {
-                        runInSession(row, guard).ifPresent(all::add);
-                    }
-                }
+        Instant start = now();
+        return executor.drain(() -> schedules.insertDue(start), () -> {
+            List<Rows.Due> due = new ArrayList<>(queries.findDue(connection, clock.fixedTime()));
+            if (withEvents) {
+                due.addAll(subscriptions.findDue(connection, queries, now()));
             }
-        }
-        return new Found<>("run of a command", all);
+            return due;
+        });
+    }
+
+    /** Like {@link #drain()}, but leaves the events for a later call. */
+    public Found<Run> drainCommands() throws SQLException {
+        return drain(false);
     }
 
     /**
@@ -159,13 +178,7 @@ public final class TailraceTesting {
      */
     public Run run(Command command) throws SQLException {
         requireTransaction();
-        UUID id = TailraceClient.builder()
-                .tables(tables)
-                .origin(origin)
-                .build()
-                .commands()
-                .schedule(connection, command);
-        return run(id);
+        return run(transactions.access(() -> client.commands().schedule(connection, command)));
     }
 
     /**
@@ -176,17 +189,8 @@ public final class TailraceTesting {
      */
     public Run run(UUID id) throws SQLException {
         requireTransaction();
-        Rows.Due row = queries.findById(connection, id)
-                .orElseThrow(() -> new IllegalStateException("there is no command " + id));
-        if (handlers.find(row.name()).isEmpty()) {
-            throw new IllegalStateException(
-                    "no handler is registered for '%s'; registered names: %s".formatted(row.name(), handlers.names()));
-        }
-        try (HandlerWatchdog guard = new HandlerWatchdog()) {
-            return runInSession(row, guard)
-                    .orElseThrow(() -> new IllegalStateException(
-                            "command %s (%s) cannot be run: %s".formatted(id, row.name(), runner.lastVerdict())));
-        }
+        return executor.runCommand(transactions.access(() -> queries.findById(connection, id))
+                .orElseThrow(() -> new IllegalStateException("there is no command " + id)));
     }
 
     /**
@@ -196,7 +200,7 @@ public final class TailraceTesting {
      */
     public Run runSchedule(String name) throws SQLException {
         requireTransaction();
-        return run(schedules.insert(new Occurrence(name, now(), true)));
+        return run(transactions.access(() -> schedules.insert(new Occurrence(name, now(), true))));
     }
 
     /**
@@ -211,21 +215,15 @@ public final class TailraceTesting {
 
     private Instant now() throws SQLException {
         Instant fixedTime = clock.fixedTime();
-        return fixedTime == null ? queries.now(connection) : fixedTime;
+        return fixedTime == null ? transactions.access(() -> queries.now(connection)) : fixedTime;
     }
 
-    private Optional<Run> runInSession(Rows.Due row, HandlerWatchdog guard) throws SQLException {
-        if (session == null) {
-            return runner.run(row, guard);
-        }
-        // The test's own changes must precede the savepoint, or a failed run would undo them.
-        session.flush();
-        session.clear();
-        try {
-            return runner.run(row, guard);
-        } finally {
-            session.clear();
-        }
+    /**
+     * Hides the rows that exist now from all lists and from {@link #drain()}. Call it when a test begins on a database
+     * where others have committed rows. Those that failed in this instance no longer block their keys.
+     */
+    public void ignoreExistingRows() throws SQLException {
+        transactions.access(executor.runner()::ignoreExistingRows);
     }
 
     /**
@@ -234,7 +232,7 @@ public final class TailraceTesting {
      */
     public void reset() {
         clock.set(null);
-        runner.reset();
+        executor.runner().reset();
         schedules.reset();
     }
 
@@ -251,7 +249,7 @@ public final class TailraceTesting {
      * {@code CREATE} in a handler uses the schema {@code tailrace_testing}.
      */
     public void setClock(Instant instant) throws SQLException {
-        SqlClock.install(connection);
+        transactions.access(() -> SqlClock.install(connection));
         clock.set(instant);
     }
 
@@ -286,7 +284,7 @@ public final class TailraceTesting {
     }
 
     private void requireTransaction() throws SQLException {
-        if (connection.getAutoCommit()) {
+        if (transactions.access(connection::getAutoCommit)) {
             throw new IllegalStateException(
                     "the connection is in autocommit mode, but commands must run in a transaction; call setAutoCommit(false) first");
         }
@@ -301,13 +299,8 @@ public final class TailraceTesting {
         private Handlers handlers = Handlers.none();
         private List<Schedule> schedules = List.of();
         private OriginProvider origin = () -> Origin.NONE;
-        private ExecutorConfig executor = new ExecutorConfig(
-                1,
-                RetryPolicy.COMMANDS,
-                Map.of(),
-                Duration.ofSeconds(60),
-                ExecutorConfig.MissingHandler.DEAD,
-                Duration.ofSeconds(5));
+        private TailraceConfig config = DEFAULTS;
+        private TestTransactions transactions = new TestTransactions() {};
 
         private Builder(Connection connection) {
             this.connection = Objects.requireNonNull(connection, "connection");
@@ -338,8 +331,20 @@ public final class TailraceTesting {
         }
 
         /** Sets the retry policies and the handler timeout. The defaults are the same as an executor's. */
-        public Builder executor(ExecutorConfig config) {
-            this.executor = config;
+        public Builder executor(ExecutorConfig settings) {
+            this.config = config.with(settings);
+            return this;
+        }
+
+        /** Replaces the tables, schedules, subscriptions and executor settings. The connections are not used. */
+        public Builder config(TailraceConfig settings) {
+            this.config = settings;
+            return tables(settings.sources().get(0).tables()).schedules(settings.schedules());
+        }
+
+        /** Lets a framework supply the transactions. */
+        public Builder transactions(TestTransactions supplied) {
+            this.transactions = supplied;
             return this;
         }
 

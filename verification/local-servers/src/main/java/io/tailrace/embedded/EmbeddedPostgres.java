@@ -89,6 +89,26 @@ public final class EmbeddedPostgres extends EmbeddedServer {
             postgres.open();
             return postgres;
         }
+
+        /**
+         * Starts a server that is stopped and deleted right after this JVM has ended, even if it was killed. Shutdown
+         * hooks can therefore still use the server.
+         *
+         * @throws IllegalStateException if a data directory is set
+         */
+        public EmbeddedPostgres startForThisJvm() {
+            if (hasDataDirectory()) {
+                throw new IllegalStateException("The data directory would be deleted; call start() instead");
+            }
+            EmbeddedPostgres postgres = stopOnExit(false).start();
+            try {
+                PostgresCommand.discardAfterExit(postgres.binDirectory.resolve("pg_ctl"), postgres.data);
+            } catch (IOException e) {
+                postgres.close();
+                throw new EmbeddedStartException("Cannot run /bin/sh, which stops PostgreSQL after this JVM", e);
+            }
+            return postgres;
+        }
     }
 
     /** JDBC URL of a database, as superuser. */

@@ -43,6 +43,10 @@ public abstract class EmbeddedServer implements AutoCloseable {
 
         abstract B self();
 
+        boolean hasDataDirectory() {
+            return dataDirectory != null;
+        }
+
         /** Keeps the data in this directory, which may hold the data of an earlier run. */
         public B dataDirectory(Path directory) {
             this.dataDirectory = directory;

@@ -15,11 +15,34 @@ import org.jspecify.annotations.Nullable;
  */
 final class PostgresCommand {
 
+    /** The read returns when the JVM's end of the pipe closes. Ctrl-C reaches the whole process group, hence the trap. */
+    private static final String DISCARD = "trap '' HUP INT TERM; data=$1; shift; read line; \"$@\"; rm -rf \"$data\"";
+
     private PostgresCommand() {}
 
     record Result(int exitCode, String output) {}
 
     static Result run(Path program, List<String> arguments) {
+        Result result = run(commandLine(program, arguments));
+        if (result.exitCode() != 0 && result.output().startsWith("unshare:")) {
+            throw new EmbeddedStartException("PostgreSQL does not run as root, and this system forbids the user namespace that would hide root ("
+                    + result.output() + "). Run as another user, such as with docker run --user.");
+        }
+        return result;
+    }
+
+    /** Leaves a shell waiting, which stops the server and deletes its data when this JVM has ended. */
+    static void discardAfterExit(Path pgCtl, Path data) throws IOException {
+        List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", DISCARD, "tailrace-postgres", data.toString()));
+        command.addAll(commandLine(pgCtl, List.of("-D", data.toString(), "stop", "-w", "-m", "immediate")));
+        // The JDK references a running process, so the garbage collector does not close the pipe.
+        new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
+    }
+
+    private static List<String> commandLine(Path program, List<String> arguments) {
         List<String> command = new ArrayList<>();
         if (isRoot()) {
             command.add("unshare");
@@ -27,7 +50,7 @@ final class PostgresCommand {
         }
         command.add(program.toString());
         command.addAll(arguments);
-        return run(command);
+        return command;
     }
 
     private static Result run(List<String> command) {

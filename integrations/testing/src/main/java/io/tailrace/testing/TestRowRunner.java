@@ -1,5 +1,10 @@
 package io.tailrace.testing;
 
+import io.tailrace.executor.claim.EventContent;
+import java.util.HashSet;
+import io.tailrace.executor.claim.InboxTable;
+import io.tailrace.executor.claim.OutboxReader;
+import java.util.Set;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
@@ -32,13 +37,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs commands sequentially in the test's transaction, at the time of the test clock.
+ * Runs commands and events sequentially in the test's transaction, at the time of the test clock.
  *
  * <p>The schema's functions have no clock setting, because one could corrupt production data. Instead, the row's due
  * times are shifted by the test clock's offset before the claim, and shifted back after the stamp. This also shifts the
  * retry time that the stamp computes. Other transactions never see the shift.
  */
-final class TestCommandRunner {
+final class TestRowRunner {
 
     /** Covers a whole test, because all its claims share one transaction. */
     private static final Duration TRANSACTION_TIMEOUT = Duration.ofHours(1);
@@ -51,39 +56,55 @@ final class TestCommandRunner {
     private final Handlers handlers;
     private final TableNames tables;
     private final ExecutorConfig executor;
+    private final TestSubscriptions subscriptions;
     private final TestClock clock;
 
     /** Places assigned to rows that have none in the table, in the order in which the rows were found due. */
-    private final Map<UUID, Place> places = new HashMap<>();
+    private final Map<Map.Entry<String, UUID>, Place> places = new HashMap<>();
+
+    /** The last place assigned, by whether it was a command's. */
+    private final Map<Boolean, Place> lastPlaces = new HashMap<>();
+
+    /** The rows whose place this runner stored. If the test committed, they may still block their keys. */
+    private final Set<UUID> placed = new HashSet<>();
 
     private Verdict lastVerdict = Verdict.RUN;
-    private @Nullable Place lastPlace;
 
-    TestCommandRunner(
+    TestRowRunner(
             Connection connection,
             Rows rows,
             Handlers handlers,
             TableNames tables,
-            ExecutorConfig executor,
+            ExecutorConfig executor, TestSubscriptions subscriptions,
             TestClock clock) {
         this.connection = connection;
         this.rows = rows;
         this.handlers = handlers;
         this.tables = tables;
         this.executor = executor;
+        this.subscriptions = subscriptions;
         this.clock = clock;
     }
 
     void reset() {
         places.clear();
-        lastPlace = null;
+        lastPlaces.clear();
+    }
+
+    /** Returns the number of ignored rows. */
+    int ignoreExistingRows() throws SQLException {
+        if (!placed.isEmpty()) {
+            rows.removePlaces(connection, placed);
+            placed.clear();
+        }
+        return rows.ignoreExisting(connection);
     }
 
     Verdict lastVerdict() {
         return lastVerdict;
     }
 
-    /** Returns empty if the claim was refused, for example because the command is finished or its key is blocked. */
+    /** Returns empty if the claim was refused, for example because the row is finished or its key is blocked. */
     Optional<Run> run(Rows.Due row, HandlerWatchdog guard) throws SQLException {
         if (row.at().equals(Instant.MAX)) {
             throw new IllegalStateException(
@@ -94,14 +115,17 @@ final class TestCommandRunner {
         Instant testTime = fixedTime == null ? now : fixedTime;
         Duration clockOffset = Duration.between(now, row.at().isAfter(testTime) ? row.at() : testTime);
         Savepoint savepoint = connection.setSavepoint();
-        rows.shiftDueTimes(connection, row.id(), clockOffset.negated());
-        SingleRowRunner single = newSingleRun(guard);
+        rows.shiftDueTimes(connection, row, clockOffset.negated());
+        SingleRowRunner single = newSingleRun(row, guard);
         SingleRowRunner.RunResult result =
                 claimAndRun(single, claimRequest(row), fixedTime == null ? null : Duration.between(now, fixedTime));
         single.stamp(connection, result);
-        rows.shiftDueTimes(connection, row.id(), clockOffset);
+        if (result.decision() != null && row.place() == null) {
+ placed.add(row.id());
+}
+        rows.shiftDueTimes(connection, row, clockOffset);
         // The test's transaction continues after the run, and may cancel or schedule the command.
-        Rows.setLocal(connection, "tailrace.running_command", "");
+        Rows.setLocal(connection, row.isCommand() ? "tailrace.running_command" : "tailrace.running_delivery", "");
         // Also releases the nested savepoints of the claim and the handler, which would otherwise accumulate.
         connection.releaseSavepoint(savepoint);
         lastVerdict = result.claim().verdict();
@@ -115,44 +139,45 @@ final class TestCommandRunner {
                 : SqlClock.withOffset(connection, sqlClockOffset, () -> single.run(connection, request));
     }
 
-    private SingleRowRunner newSingleRun(HandlerWatchdog guard) throws SQLException {
+    private SingleRowRunner newSingleRun(Rows.Due row, HandlerWatchdog guard) throws SQLException {
         String database = Objects.requireNonNullElse(connection.getCatalog(), "test");
         // Only the database and table names are used; no connection is opened.
         SourceConfig source = new SourceConfig("localhost", 5432, database, "test", Secret.of(""), "disable", tables);
-        Channel commands = new Channel(
-                new CommandTable(tables, TRANSACTION_TIMEOUT),
-                new ChannelHandlers(Topics.COMMANDS, handlers),
-                executor,
+        Channel channel = new Channel(
+                row.isCommand() ? new CommandTable(tables, TRANSACTION_TIMEOUT) : new InboxTable(row.channel(), tables, TRANSACTION_TIMEOUT),
+                new ChannelHandlers(row.channel(), handlers), subscriptions.settingsOf(row.channel(), executor),
                 source,
                 OutboxMode.TABLE,
                 Secrets.NONE,
                 clock,
                 () -> NO_JITTER);
         return new SingleRowRunner(
-                commands, new HandlerInvoker(commands, guard, (name, time) -> {}), DeferredConstraints::check);
+                channel, new HandlerInvoker(channel, guard, (name, time) -> {}), DeferredConstraints::check);
     }
 
     private ClaimRequest claimRequest(Rows.Due row) throws SQLException {
+        EventContent event = row.isCommand() ? null : new OutboxReader(tables).first(connection, row.id()).content();
         return new ClaimRequest(
-                row.id(), "testing", row.key(), assignPlace(row), row.turn(), OptionalLong.empty(), false, null);
+                row.id(), "testing", row.key(), assignPlace(row), row.turn(), OptionalLong.empty(), false, event);
     }
 
     private Place assignPlace(Rows.Due row) throws SQLException {
-        Place existing = row.place() != null ? row.place() : places.get(row.id());
+        Place existing = row.place() != null ? row.place() : places.get(Map.entry(row.channel(), row.id()));
         if (existing != null) {
             return existing;
         }
         // No router assigns places during a test, so one query is enough.
-        Place next = lastPlace == null ? rows.nextPlace(connection) : Place.unpacked(lastPlace.packed() + 1);
-        lastPlace = next;
-        places.put(row.id(), next);
+        Place lastPlace = lastPlaces.get(row.isCommand());
+        Place next = lastPlace == null ? rows.nextPlace(connection, row) : Place.unpacked(lastPlace.packed() + 1);
+        lastPlaces.put(row.isCommand(), next);
+        places.put(Map.entry(row.channel(), row.id()), next);
         return next;
     }
 
     private Run toRun(Rows.Due row, SingleRowRunner.RunResult result) throws SQLException {
         ExecutorMetrics.Outcome outcome = result.outcome()
                 .orElseThrow(() -> new SQLException(
-                        "the connection was lost while command %s (%s) ran".formatted(row.id(), row.name()), "08006"));
+                        "the connection was lost while row %s (%s) ran".formatted(row.id(), row.name()), "08006"));
         return new Run(
                 row.id(),
                 row.name(),
@@ -161,7 +186,7 @@ final class TestCommandRunner {
                 toRunOutcome(outcome),
                 result.error(),
                 result.reason(),
-                outcome == ExecutorMetrics.Outcome.COMPLETED ? Optional.empty() : rows.retryTime(connection, row.id()));
+                outcome == ExecutorMetrics.Outcome.COMPLETED ? Optional.empty() : rows.retryTime(connection, row), row.isCommand() ? Optional.empty() : Optional.of(row.channel()));
     }
 
     private static Run.Outcome toRunOutcome(ExecutorMetrics.Outcome outcome) {
