@@ -26,6 +26,7 @@
     <module>core/operations</module>
     <module>integrations/bom</module>
     <module>integrations/jackson3</module>
+    <module>integrations/opentelemetry</module>
     <module>integrations/testing</module>
     <module>integrations/testing-postgres</module>
     <module>integrations/console</module>
@@ -96,6 +97,7 @@
     <jspecify.version>1.0.0</jspecify.version>
     <logback.version>1.5.38</logback.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <opentelemetry.version>1.62.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version>
@@ -175,6 +177,11 @@
       </dependency>
       <dependency>
         <groupId>io.tailrace</groupId>
+        <artifactId>tailrace-opentelemetry</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tailrace</groupId>
         <artifactId>operations</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -227,6 +234,13 @@
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-bom</artifactId>
         <version>${micrometer.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-bom</artifactId>
+        <version>${opentelemetry.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

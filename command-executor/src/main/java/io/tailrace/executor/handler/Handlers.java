@@ -1,5 +1,6 @@
 package io.tailrace.executor.handler;
 
+import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.method.AnnotatedHandlers;
@@ -124,6 +125,10 @@ public final class Handlers {
         return Optional.ofNullable(content.codec);
     }
 
+    public Optional<Tracing> tracing() {
+        return Optional.ofNullable(content.tracing);
+    }
+
     public Optional<Transactions> transactions() {
         return Optional.ofNullable(content.transactions);
     }
@@ -145,6 +150,7 @@ public final class Handlers {
         private EventHandlers events = EventHandlers.NONE;
         private @Nullable PayloadCodec codec;
         private @Nullable Transactions transactions;
+        private @Nullable Tracing tracing;
 
         private Builder() {}
 
@@ -160,6 +166,7 @@ public final class Handlers {
             copy.events = events;
             copy.codec = codec;
             copy.transactions = transactions;
+            copy.tracing = tracing;
             return copy;
         }
 
@@ -281,6 +288,13 @@ public final class Handlers {
                         .formatted(String.join(".", path), other, value));
             }
             return this;
+        }
+
+        /** Records a span for each attempt, each write through a handler's context, and each webhook request. */
+        public Builder tracing(Tracing spans) {
+            tracing = spans;
+            runInterceptors = runInterceptors.stream().filter(each -> !(each instanceof RunTracing)).toList();
+            return aroundRuns(new RunTracing(spans));
         }
 
         /** Sets the codec for command and event payloads. It takes precedence over a discovered one. */

@@ -86,6 +86,7 @@ class HandlerContext implements CommandContext {
             client = TailraceClient.builder()
                     .json(channel.handlers().codec()::write)
                     .tables(channel.source().tables())
+                    .tracing(channel.handlers().handlers().tracing().orElse(null))
                     .outboxMode(channel.outboxMode())
                     .origin(() -> origin().causedBy(id()))
                     .build();

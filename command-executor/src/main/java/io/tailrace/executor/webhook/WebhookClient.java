@@ -127,10 +127,8 @@ final class WebhookClient {
     /**
      * Allows the {@code Host} header in the JVM's HTTP client, and shortens its keep-alive timeout unless one is set.
      * The client reads these system properties only on first use.
-     *
-     * @throws StartRefused if the client was already initialized without this permission
      */
-    static void configureHttpClient() {
+    static void setSystemProperties() {
         if (System.getProperty(KEEP_ALIVE_PROPERTY) == null) {
             System.setProperty(KEEP_ALIVE_PROPERTY, KEEP_ALIVE_SECONDS);
         }
@@ -140,6 +138,11 @@ final class WebhookClient {
             System.setProperty(
                     RESTRICTED_HEADERS_PROPERTY, allowedHeaders.isBlank() ? "host" : allowedHeaders + ",host");
         }
+    }
+
+    /** @throws StartRefused if the JVM's HTTP client was initialized before {@link #setSystemProperties} */
+    static void configureHttpClient() {
+        setSystemProperties();
         try {
             HttpRequest.newBuilder().header("Host", "localhost");
         } catch (IllegalArgumentException e) {

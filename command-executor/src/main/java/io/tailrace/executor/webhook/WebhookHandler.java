@@ -1,5 +1,9 @@
 package io.tailrace.executor.webhook;
 
+import io.tailrace.client.trace.OpenSpan;
+import io.tailrace.client.trace.SpanSpec;
+import io.tailrace.client.trace.Tracing;
+import io.tailrace.client.trace.W3cContext;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.record.Bytes;
@@ -32,9 +36,11 @@ public final class WebhookHandler implements ExternalHandler {
     private final WebhookConfig config;
     private final WebhookClient client;
     private final Clock clock;
+    private final @Nullable Tracing tracing;
     private final WebhookFailureTracker failures = new WebhookFailureTracker();
 
-    private WebhookHandler(String name, WebhookConfig config, WebhookClient client, Clock clock) {
+    private WebhookHandler(String name, WebhookConfig config, WebhookClient client, Clock clock, @Nullable Tracing tracing) {
+        this.tracing = tracing;
         this.name = name;
         this.config = config;
         this.client = client;
@@ -58,12 +64,17 @@ public final class WebhookHandler implements ExternalHandler {
             try {
                 WebhookClient client = new WebhookClient(config, InetAddress::getAllByName, null);
                 client.validateHeaders();
-                builder.add(new WebhookHandler(name, config, client, clock));
+                builder.add(new WebhookHandler(name, config, client, clock, handlers.tracing().orElse(null)));
             } catch (IllegalArgumentException e) {
                 throw new StartRefused("executor.webhooks.%s: %s".formatted(name, e.getMessage()));
             }
         });
         return builder.build();
+    }
+
+    /** Sets the system properties that webhooks need. Call it before anything else in the JVM uses {@code java.net.http}. */
+    public static void prepareJvm() {
+        WebhookClient.setSystemProperties();
     }
 
     @Override
@@ -84,7 +95,7 @@ public final class WebhookHandler implements ExternalHandler {
         byte[] body = command.payload().map(Bytes::array).orElse(new byte[0]);
         HttpResponse<DiscardedBody> response;
         try {
-            response = client.post(body, headers(command));
+            response = post(command, body);
         } catch (WebhookClient.NonPublicAddressException e) {
             return Result.rejected(String.valueOf(e.getMessage()));
         } catch (WebhookClient.NoResponseException sent) {
@@ -100,6 +111,28 @@ public final class WebhookHandler implements ExternalHandler {
                     "%s (%s)".formatted(client.host(), down.getClass().getSimpleName()), config.retryAfter());
         }
         return toResult(command.id(), response);
+    }
+
+    /** The span names the host but not the URL, whose path or query may be a secret. */
+    private HttpResponse<DiscardedBody> post(ExternalContext command, byte[] body) throws IOException, InterruptedException, WebhookClient.NonPublicAddressException {
+        Optional<W3cContext> stored = W3cContext.parse(command.origin().traceparent(), command.headers().get(W3cContext.TRACESTATE));
+        if (tracing == null) {
+            return client.post(body, headers(command, stored));
+        }
+        OpenSpan span = tracing.start(new SpanSpec(SpanSpec.Kind.WEBHOOK, "POST", stored, Map.of("http.request.method", "POST", "server.address", client.host())));
+        try {
+            HttpResponse<DiscardedBody> response = client.post(body, headers(command, span.context().or(() -> stored)));
+            span.set("http.response.status_code", response.statusCode());
+            if (HttpStatusKind.of(response.statusCode()) != HttpStatusKind.ACCEPTED) {
+                span.fail(Integer.toString(response.statusCode()));
+            }
+            return response;
+        } catch (Exception e) {
+            span.fail(e.getClass().getName());
+            throw e;
+        } finally {
+            span.close();
+        }
     }
 
     private Result toResult(UUID id, HttpResponse<DiscardedBody> response) {
@@ -129,13 +162,14 @@ public final class WebhookHandler implements ExternalHandler {
                 .formatted(client.host(), status, status / 100 == 3 ? "; redirects are not followed" : "");
     }
 
-    private static Map<String, String> headers(ExternalContext command) {
+    private static Map<String, String> headers(ExternalContext command, Optional<W3cContext> trace) {
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put("Idempotency-Key", command.id().toString());
         headers.put("User-Agent", "Tailrace");
         putIfValid(headers, "Content-Type", command.payload().isPresent() ? command.contentType() : null);
         putIfValid(headers, "X-Correlation-ID", command.origin().correlationId());
         putIfValid(headers, "traceparent", command.origin().traceparent());
+        trace.ifPresent(context -> headers.putAll(context.headers()));
         return headers;
     }
 

@@ -39,7 +39,7 @@ public final class Commands {
 
     private record ScheduleResult(UUID id, String outcome) {}
 
-    private final OriginResolver origins;
+    private final RowWriter writer;
     private final JsonWriter json;
     private final RowBatch.BatchSql insert;
     private final RowBatch.BatchSql schedule;
@@ -47,9 +47,9 @@ public final class Commands {
     private final String reschedule;
     private final String runNow;
 
-    Commands(TableNames tables, OriginResolver origins, JsonWriter json) {
+    Commands(TableNames tables, RowWriter writer, JsonWriter json) {
         String schema = TableNames.quoted(tables.schema());
-        this.origins = origins;
+        this.writer = writer;
         this.json = json;
         this.insert = RowBatch.BatchSql.of(
                 INSERT, schema, tables.qualified(tables.internalCommand()), RowBatch.COLUMNS, RowBatch.VALUES, RUN_AT);
@@ -174,10 +174,7 @@ public final class Commands {
         RowBatch.BatchSql sql = commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
         List<ScheduleResult> results;
         try {
-            results = batch.write(
-                    connection,
-                    sql,
-                    origins.current(),
+            results = writer.write(connection, batch, sql,
                     row -> new ScheduleResult(row.getObject(1, UUID.class), row.getString(2)));
         } catch (SQLException e) {
             // An id that exists has one SQLSTATE, whether a unique index or an exclusion constraint guards it.

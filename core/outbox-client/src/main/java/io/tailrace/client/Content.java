@@ -47,14 +47,22 @@ record Content(
         Map<String, String> updated = new LinkedHashMap<>(headers);
         updated.put(
                 TextValidator.checkStorable("header name", name), TextValidator.checkStorable("header " + name, value));
-        int bytes = updated.entrySet().stream()
-                .mapToInt(header -> utf8Length(header.getKey()) + utf8Length(header.getValue()))
-                .sum();
+        int bytes = sizeOf(updated);
         if (bytes > MAX_HEADER_BYTES) {
             throw new IllegalArgumentException("with header '%s' the headers have %d bytes, at most %d are allowed"
                     .formatted(name, bytes, MAX_HEADER_BYTES));
         }
         return new Content(id, key, payload, Collections.unmodifiableMap(updated), standsAlone);
+    }
+
+    boolean canAddHeader(String name, String value) {
+        return !headers.containsKey(name) && sizeOf(headers) + utf8Length(name) + utf8Length(value) <= MAX_HEADER_BYTES;
+    }
+
+    private static int sizeOf(Map<String, String> headers) {
+        return headers.entrySet().stream()
+                .mapToInt(header -> utf8Length(header.getKey()) + utf8Length(header.getValue()))
+                .sum();
     }
 
     Content withAutocommitAllowed() {

@@ -26,16 +26,16 @@ public final class Outbox {
             "SELECT %s.emit(event_name => name, event_version => number::integer, %s) FROM :rows :order";
 
     private final RowBatch.BatchSql statement;
-    private final OriginResolver origins;
+    private final RowWriter writer;
     private final JsonWriter json;
 
-    Outbox(TableNames tables, OutboxMode mode, OriginResolver origins, JsonWriter json) {
+    Outbox(TableNames tables, OutboxMode mode, RowWriter writer, JsonWriter json) {
         String schema = TableNames.quoted(tables.schema());
         this.statement = mode == OutboxMode.MESSAGE
                 ? RowBatch.BatchSql.of(EMIT, schema, RowBatch.ARGUMENTS)
                 : RowBatch.BatchSql.of(
                         INSERT, schema, tables.qualified(tables.outbox()), RowBatch.COLUMNS, RowBatch.VALUES);
-        this.origins = origins;
+        this.writer = writer;
         this.json = json;
     }
 
@@ -72,6 +72,6 @@ public final class Outbox {
     public List<UUID> publishAll(Connection connection, List<Event> events) throws SQLException {
         RowBatch batch = new RowBatch();
         events.forEach(event -> batch.add(event.name(), event.version(), event.content(), RunAt.NOW, null));
-        return batch.write(connection, statement, origins.current(), row -> row.getObject(1, UUID.class));
+        return writer.write(connection, batch, statement, row -> row.getObject(1, UUID.class));
     }
 }

@@ -75,8 +75,18 @@ final class RowBatch {
     }
 
     private record RowValues(
-            List<@Nullable String> texts, @Nullable Bytes binary) {
+            List<@Nullable String> texts, Content content) {
+        /** Positions in {@code texts}. */
+        static final int NAME = 1;
+
+        static final int HEADERS = 6;
+
+        @Nullable Bytes binary() {
+            return content.payload().binary();
+        }
+
         long size() {
+            Bytes binary = binary();
             long size = binary == null ? 0 : binary.length();
             for (String text : texts) {
                 size += text == null ? 0 : text.length();
@@ -104,7 +114,26 @@ final class RowBatch {
                         runAt.delay(),
                         dedup == null ? null : dedup.key(),
                         dedup == null ? null : dedup.onDuplicate().sqlValue()),
-                payload.binary()));
+                content));
+    }
+
+    int size() {
+        return rows.size();
+    }
+
+    /** Returns the name that all rows have; null if they differ. */
+    @Nullable String commonName() {
+        String first = rows.get(0).texts().get(RowValues.NAME);
+        return rows.stream().allMatch(row -> Objects.equals(first, row.texts().get(RowValues.NAME))) ? first : null;
+    }
+
+    /** Adds a header to each row that has room for it, and has none of that name. */
+    void offerHeader(String name, String value) {
+        for (RowValues row : rows) {
+            if (row.content().canAddHeader(name, value)) {
+                row.texts().set(RowValues.HEADERS, arrayLiteral(row.content().withHeader(name, value).headers()));
+            }
+        }
     }
 
     <T> List<T> write(Connection connection, BatchSql sql, Origin origin, ResultMapper<T> reader) throws SQLException {

@@ -1,8 +1,10 @@
 package io.tailrace.client;
 
+import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.OutboxMode;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An application's entry point for publishing events, scheduling commands and deduplicating received events.
@@ -16,10 +18,9 @@ public final class TailraceClient {
     private final Schedules schedules;
     private final Inbox inbox;
 
-    private TailraceClient(TableNames tables, OutboxMode mode, OriginProvider provider, JsonWriter json) {
-        OriginResolver origins = new OriginResolver(provider);
-        this.outbox = new Outbox(tables, mode, origins, json);
-        this.commands = new Commands(tables, origins, json);
+    private TailraceClient(TableNames tables, OutboxMode mode, RowWriter writer, JsonWriter json) {
+        this.outbox = new Outbox(tables, mode, writer, json);
+        this.commands = new Commands(tables, writer, json);
         this.schedules = new Schedules(tables);
         this.inbox = new Inbox(tables);
     }
@@ -60,6 +61,7 @@ public final class TailraceClient {
         private TableNames tables = TableNames.DEFAULT;
         private OutboxMode outboxMode = OutboxMode.TABLE;
         private OriginProvider origin = () -> Origin.NONE;
+        private @Nullable Tracing tracing;
         private JsonWriter json = payload -> {
             throw new IllegalStateException("the client has no JSON mapper for " + payload.getClass().getName()
                     + "; build it with TailraceClient.builder().json(mapper::writeValueAsString)");
@@ -94,9 +96,15 @@ public final class TailraceClient {
             return this;
         }
 
+        /** Records a span for each write, whose context replaces the origin's {@code traceparent}. Null, the default, is off. */
+        public Builder tracing(@Nullable Tracing spans) {
+            this.tracing = spans;
+            return this;
+        }
+
         /** Creates the client. */
         public TailraceClient build() {
-            return new TailraceClient(tables, outboxMode, origin, json);
+            return new TailraceClient(tables, outboxMode, new RowWriter(new OriginResolver(origin), tracing), json);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.tailrace.spring;
 
 import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.spring.settings.SpringSettings;
@@ -58,8 +59,8 @@ public class TailraceAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config, OriginProvider origin, ConfigurableEnvironment environment) {
-        TailraceClient.Builder client = TailraceClient.builder().origin(origin);
+    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config, OriginProvider origin, ObjectProvider<Tracing> tracing, ConfigurableEnvironment environment) {
+        TailraceClient.Builder client = TailraceClient.builder().origin(origin).tracing(tracing.getIfAvailable());
         SpringSettings settings = new SpringSettings(environment);
         TailraceConfig given = config.getIfAvailable(settings::forClient);
         settings.requireKnown();

@@ -1,6 +1,7 @@
 package io.tailrace.spring;
 
 import org.springframework.core.env.Environment;
+import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
@@ -54,6 +55,7 @@ public class TailraceHandlersAutoConfiguration {
         beans.getBeanProvider(EventHandler.class).orderedStream().map(advice::checkEventHandler).forEach(builder::add);
         beans.getBeanProvider(CommandInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(EventInterceptor.class).orderedStream().forEach(builder::add);
+        beans.getBeanProvider(Tracing.class).ifAvailable(builder::tracing);
         beans.getBeanProvider(RunInterceptor.class).orderedStream().forEach(builder::aroundRuns);
         beans.getBeanProvider(Upcaster.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(Schedule.class).orderedStream().forEach(builder::add);

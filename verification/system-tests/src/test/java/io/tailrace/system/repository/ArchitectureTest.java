@@ -61,6 +61,7 @@ class ArchitectureTest {
             Map.entry("engine", Set.of("contract", "schema", "postgres", "broker")),
             Map.entry("router", Set.of("contract", "broker")),
             Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
+            Map.entry("opentelemetry", Set.of("client")),
             Map.entry("jackson3", Set.of("executor")),
             Map.entry("testing", Set.of("contract", "client", "schema", "executor", "embedded")),
             Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
@@ -90,6 +91,7 @@ class ArchitectureTest {
                             "executor",
                             "operations",
                             "console",
+                            "opentelemetry",
                             "embedded",
                             "proof")));
 
