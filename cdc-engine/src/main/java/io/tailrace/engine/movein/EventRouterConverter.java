@@ -89,7 +89,10 @@ public final class EventRouterConverter {
                 .field("op", Schema.STRING_SCHEMA)
                 .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
                 .build();
-        router.configure(table.router());
+        Map<String, String> options = new HashMap<>(table.router());
+        // With OpenTelemetry on the class path, EventRouter traces rows that have this column. No column has this name.
+        options.put("tracing.span.context.field", "no\0column");
+        router.configure(options);
         this.keys = (Converter) converter(table, "key");
         this.values = (Converter) converter(table, "value");
         this.headers = converter(table, "header");

@@ -11,6 +11,7 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.Upcaster;
 import io.tailrace.executor.method.AnnotatedHandlers;
+import io.tailrace.executor.webhook.WebhookHandler;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,6 +53,8 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
             PayloadCodec.class);
 
     public static HandlerJars fromClassPath() {
+        // A handler may initialize the JVM's HTTP client while it is created.
+        WebhookHandler.prepareJvm();
         return load(
                 Thread.currentThread().getContextClassLoader(),
                 applicationEntries(System.getProperty("java.class.path", "")));

@@ -48,16 +48,17 @@ public record TailraceService(
         if (partTypes.contains(PartType.EXECUTOR)) {
             shutdown.extendStopTimeout(RunningParts.stopTimeout(config));
         }
+        ProcessTracing tracing = partTypes.contains(PartType.EXECUTOR) ? ProcessTracing.start() : ProcessTracing.OFF;
         PrometheusMeterRegistry metrics = ProcessMetrics.createRegistry();
         List<Part> parts = partTypes.stream()
                 .map(type -> type.create(
                         type == PartType.EXECUTOR ? jars.applyTo(config) : config,
-                        jars.handlers(),
+                        tracing.applyTo(jars.handlers()),
                         metrics,
                         Clock.systemUTC(),
                         () -> Runtime.getRuntime().halt(CdcEngine.HALT_STATUS)))
                 .toList();
-        try (RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).start();
+        try (tracing; RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).start();
                 ConfigReloader reloader = watchFile(running);
                 MonitoringServer http = config.http().enabled()
                         ? MonitoringServer.start(config.http(), metrics::scrape, running::all)

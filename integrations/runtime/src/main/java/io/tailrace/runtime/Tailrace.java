@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.ReloadingCredentials;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
@@ -40,6 +41,7 @@ public final class Tailrace implements AutoCloseable {
 
     private final TailraceConfig config;
     private final RunningParts parts;
+    private final @Nullable Tracing tracing;
     private final @Nullable ConfigReloader reloader;
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -53,6 +55,7 @@ public final class Tailrace implements AutoCloseable {
         settings.parts.forEach(part -> PartLibraries.require(part, Tailrace.class.getClassLoader()));
         ReloadingCredentials.allowConfiguredOAuth(config.kafka());
         SettingWarnings.log(config, settings.handlers.names());
+        tracing = settings.handlers.tracing().orElse(null);
         meters.add(settings.registry);
         try {
             List<Part> created = settings.parts.stream()
@@ -103,6 +106,7 @@ public final class Tailrace implements AutoCloseable {
     public TailraceClient client() {
         return TailraceClient.builder()
                 .tables(config.sources().get(0).tables())
+                .tracing(tracing)
                 .outboxMode(config.outbox().mode())
                 .build();
     }

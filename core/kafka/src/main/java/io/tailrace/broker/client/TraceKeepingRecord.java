@@ -12,8 +12,6 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
  * then sends a copy.
  */
 final class TraceKeepingRecord extends ProducerRecord<byte[], byte[]> {
-    private static final boolean HAS_AGENT = hasAgent();
-
     private final Headers kept;
 
     TraceKeepingRecord(ProducerRecord<byte[], byte[]> record) {
@@ -23,22 +21,12 @@ final class TraceKeepingRecord extends ProducerRecord<byte[], byte[]> {
 
     /** Returns the record itself in a JVM without the agent. */
     static ProducerRecord<byte[], byte[]> ifNeeded(ProducerRecord<byte[], byte[]> record) {
-        return HAS_AGENT ? new TraceKeepingRecord(record) : record;
+        return OpenTelemetryAgent.IS_PRESENT ? new TraceKeepingRecord(record) : record;
     }
 
     @Override
     public Headers headers() {
         return kept;
-    }
-
-    /** A running agent has added its jar to the bootstrap class loader. */
-    private static boolean hasAgent() {
-        try {
-            Class.forName("io.opentelemetry.javaagent.OpenTelemetryAgent", false, null);
-            return true;
-        } catch (ClassNotFoundException e) {
-            return false;
-        }
     }
 
     private static final class KeptHeaders extends RecordHeaders {
