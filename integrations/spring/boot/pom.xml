@@ -79,6 +79,16 @@
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>
+      <artifactId>cdc-engine</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>outbox-router</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
       <artifactId>embedded</artifactId>
       <scope>test</scope>
     </dependency>

@@ -55,6 +55,8 @@ public final class CommandExecutor implements Part {
     /** How often the executor looks for recreated topics and, if it has no command handlers, for peers with some. */
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
 
+    private static final Duration APPLICATION_POLL_INTERVAL = Duration.ofMillis(50);
+
     private final TailraceConfig config;
     private final Clock clock;
     private final MeterRegistry registry;
@@ -68,6 +70,9 @@ public final class CommandExecutor implements Part {
 
     /** Subscriptions derive their topics from these routes. */
     private volatile RoutesConfig routes;
+
+    /** Used only by the thread that refreshes the topics. */
+    private boolean awaitsApplication;
 
     /** Ready while the channels run; they then report their own health. */
     private Health ownHealth = new Health(State.NEW, "");
@@ -195,7 +200,15 @@ public final class CommandExecutor implements Part {
 
     private Optional<Duration> refreshCommands(Admin admin, PeerDiscovery peers) {
         if (workers.startedConsumer() == null) {
+            if (awaitsApplication && !handlers.mayBegin()) {
+                return Optional.of(APPLICATION_POLL_INTERVAL);
+            }
             ConsumerSpec consumerSpec = prepareTopics(admin, peers);
+            // The checks have run, so a refusal reaches the start. Joining now would stall the assigned partitions.
+            awaitsApplication = !handlers.mayBegin();
+            if (awaitsApplication) {
+                return Optional.of(APPLICATION_POLL_INTERVAL);
+            }
             peers.updateStandby(admin);
             joinGroup(peers, consumerSpec);
         } else {

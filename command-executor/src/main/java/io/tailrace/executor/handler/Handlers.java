@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -133,6 +134,11 @@ public final class Handlers {
         return Optional.ofNullable(content.transactions);
     }
 
+    /** Whether the application is ready for its handlers to run. */
+    public boolean mayBegin() {
+        return content.mayBegin.getAsBoolean();
+    }
+
     private static int versionOf(RowName name) {
         return name.version(OptionalInt.empty()).orElse(1);
     }
@@ -150,6 +156,7 @@ public final class Handlers {
         private EventHandlers events = EventHandlers.NONE;
         private @Nullable PayloadCodec codec;
         private @Nullable Transactions transactions;
+        private BooleanSupplier mayBegin = () -> true;
         private @Nullable Tracing tracing;
 
         private Builder() {}
@@ -167,7 +174,14 @@ public final class Handlers {
             copy.codec = codec;
             copy.transactions = transactions;
             copy.tracing = tracing;
+            copy.mayBegin = mayBegin;
             return copy;
+        }
+
+        /** Makes a started executor leave all rows to the others until the condition holds. It polls the condition. */
+        public Builder beginWhen(BooleanSupplier condition) {
+            this.mayBegin = condition;
+            return this;
         }
 
         /** Runs the handlers of commands and events in the transactions of this manager instead of plain JDBC ones. */

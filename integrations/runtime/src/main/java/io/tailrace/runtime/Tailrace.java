@@ -3,12 +3,16 @@ package io.tailrace.runtime;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.broker.client.ReloadingCredentials;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.DeclaredSettings;
+import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.runtime.config.ConfigCustomizer;
@@ -22,6 +26,7 @@ import io.tailrace.runtime.parts.PartType;
 import io.tailrace.runtime.parts.RunningParts;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,13 +34,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs an executor, and optionally the engine and the router, inside an application. It opens no port, handles no signal and never ends the JVM. Thread-safe.
+ * Runs an executor, and optionally the engine and the router, inside an application. It keeps the JVM alive until it is
+ * closed, opens no port, handles no signal and never ends the JVM. Thread-safe.
  *
- * <p>A start throws {@link InvalidConfigException} or {@link io.tailrace.contract.StartRefused} if an operator must act. It does not migrate the database.
+ * <p>A start throws {@link InvalidConfigException} or {@link StartRefused} if an operator must act. It does not migrate the database.
  */
 public final class Tailrace implements AutoCloseable {
 
@@ -44,6 +53,7 @@ public final class Tailrace implements AutoCloseable {
     private final @Nullable Tracing tracing;
     private final @Nullable ConfigReloader reloader;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final CountDownLatch stopped = new CountDownLatch(1);
 
     /** Holds this instance's meters, so that they can be removed from the application's registry. */
     private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
@@ -58,11 +68,14 @@ public final class Tailrace implements AutoCloseable {
         tracing = settings.handlers.tracing().orElse(null);
         meters.add(settings.registry);
         try {
+            TailraceConfig effective = settings.parts.isEmpty()
+                    ? config
+                    : settings.adjustment.apply(DeclaredSettings.apply(config, settings.handlers));
             List<Part> created = settings.parts.stream()
                     .map(type ->
-                            type.create(config, settings.handlers, meters, settings.clock, () -> engineStuck = true))
+                            type.create(effective, settings.handlers, meters, settings.clock, () -> engineStuck = true))
                     .toList();
-            parts = new RunningParts(created, RunningParts.stopTimeout(config)).start();
+            parts = new RunningParts(created, RunningParts.stopTimeout(effective)).start();
         } catch (RuntimeException e) {
             meters.clear();
             throw e;
@@ -76,6 +89,20 @@ public final class Tailrace implements AutoCloseable {
                         config,
                         parts::reload,
                         ConfigReloader.POLL_INTERVAL);
+        if (settings.keepAlive && !settings.parts.isEmpty()) {
+            Thread keepAlive = new Thread(this::awaitClose, "tailrace-keep-alive");
+            keepAlive.setDaemon(false);
+            keepAlive.start();
+        }
+    }
+
+    /** All other threads are daemons, so that one that is stuck cannot outlast {@link #close}. */
+    private void awaitClose() {
+        try {
+            stopped.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Starts an executor from a YAML file. */
@@ -129,6 +156,7 @@ public final class Tailrace implements AutoCloseable {
                 reloader.close();
             }
             parts.close();
+            stopped.countDown();
             // Closing would also close the application's registry.
             meters.clear();
         }
@@ -143,6 +171,8 @@ public final class Tailrace implements AutoCloseable {
         private Clock clock = Clock.systemUTC();
         private Handlers handlers = Handlers.none();
         private MeterRegistry registry = new SimpleMeterRegistry();
+        private boolean keepAlive = true;
+        private UnaryOperator<TailraceConfig> adjustment = UnaryOperator.identity();
 
         private Builder(TailraceConfig config, @Nullable Path file, ConfigCustomizer customizer) {
             this.config = Objects.requireNonNull(config);
@@ -169,6 +199,39 @@ public final class Tailrace implements AutoCloseable {
         public Builder meterRegistry(MeterRegistry target) {
             registry = Objects.requireNonNull(target);
             return this;
+        }
+
+        /** With false, the JVM may exit while the parts run, as a batch program's does when {@code main} returns. */
+        public Builder keepAlive(boolean enabled) {
+            keepAlive = enabled;
+            return this;
+        }
+
+        /** Changes the configuration that the parts get, after the handlers' declarations were added to it. */
+        public Builder adjust(UnaryOperator<TailraceConfig> change) {
+            adjustment = Objects.requireNonNull(change);
+            return this;
+        }
+
+        /** Returns the reasons for which a start would be refused, as far as they can be found without a server. */
+        public List<String> problems() {
+            List<String> problems = new ArrayList<>();
+            Consumer<Runnable> collect = check -> {
+                try {
+                    check.run();
+                } catch (StartRefused refused) {
+                    problems.add(String.valueOf(refused.getMessage()));
+                }
+            };
+            parts.forEach(part -> collect.accept(() -> PartLibraries.require(part, Tailrace.class.getClassLoader())));
+            if (!parts.isEmpty()) {
+                ReloadingCredentials.allowConfiguredOAuth(config.kafka());
+                collect.accept(() -> KafkaPropertiesValidator.requireValid(config.kafka()));
+            }
+            if (parts.contains(PartType.EXECUTOR)) {
+                collect.accept(() -> ExecutorChecks.of(DeclaredSettings.apply(config, handlers), handlers, clock).forEach(collect));
+            }
+            return problems.stream().distinct().toList();
         }
 
         Builder clock(Clock testClock) {

@@ -168,6 +168,11 @@ public record ExecutorConfig(
                 missingHandlerTimeout);
     }
 
+    /** Returns a copy with the given number of workers. */
+    public ExecutorConfig withWorkers(int count) {
+        return new ExecutorConfig(count, retry, retryByName, handlerTimeout, onMissingHandler, stopTimeout, switchedOff, externalLease, webhooks, onDeadLetter, missingHandlerTimeout);
+    }
+
     /** Returns a copy with the given wait for a missing handler. */
     public ExecutorConfig withMissingHandlerTimeout(Duration timeout) {
         return new ExecutorConfig(

@@ -21,8 +21,8 @@ import java.util.UUID;
 import javax.sql.DataSource;
 
 /**
- * Checks at startup that the application's connection pool reaches the source database and is large enough for the
- * workers. Claims run on its connections, and treat a row that they cannot see as deleted.
+ * Checks at startup that the application's connection pool reaches the source database with the
+ * necessary rights. Claims run on its connections, and treat a row that they cannot see as deleted.
  */
 final class PoolCheck {
     private static final System.Logger LOG = System.getLogger(PoolCheck.class.getName());
@@ -34,7 +34,7 @@ final class PoolCheck {
     static void run(TailraceConfig config, Handlers handlers, DataSource pool) {
         if (config.sources().size() > 1) {
             throw new StartRefused(
-                    "tailrace.config has several sources, but handlers use one DataSource: configure its database as the only source");
+                    "the configuration has several sources, but handlers use one DataSource: configure its database as the only source");
         }
         List<SubscriptionConfig> subscriptions = config.subscriptions().stream()
                 .filter(subscription -> handlers.events().subscriptions().contains(subscription.name()))
@@ -57,7 +57,7 @@ final class PoolCheck {
                 connection.rollback();
                 connection.setAutoCommit(autoCommit);
             }
-            if (connection.getNetworkTimeout() == 0) {
+            if (connection.getNetworkTimeout() == 0 && !HikariPools.isHikari(pool)) {
                 LOG.log(
                         System.Logger.Level.WARNING,
                         "The DataSource has no socket timeout, so a lost server can block handlers. Set the driver's socketTimeout above executor.handler-timeout.");
@@ -66,15 +66,6 @@ final class PoolCheck {
             throw new StartRefused(
                     "the DataSource cannot be checked; the source database must be available at startup: "
                             + e.getMessage());
-        }
-        int workers = config.executor().workers()
-                + subscriptions.stream().mapToInt(SubscriptionConfig::workers).sum();
-        int size = HikariPools.maximumSize(pool);
-        if (size <= workers) {
-            problems.add(
-                    ("%d workers can take all %d connections of the DataSource: set spring.datasource.hikari.maximum-pool-size"
-                                    + " above %1$d, or lower the workers of the executor and its subscriptions")
-                            .formatted(workers, size));
         }
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);
@@ -89,7 +80,7 @@ final class PoolCheck {
             if (Sql.isTrue(pooled, TRY_LOCK, key) && Sql.isTrue(configured, TRY_LOCK, key)) {
                 throw new StartRefused(
                         ("the DataSource does not connect to the source database %s on %s:%s: correct spring.datasource.url,"
-                                        + " or remove the source's address from tailrace.config")
+                                        + " or remove the source's address from Tailrace's settings")
                                 .formatted(source.database(), source.host(), source.port()));
             }
         }

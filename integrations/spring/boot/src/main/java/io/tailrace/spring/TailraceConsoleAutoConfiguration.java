@@ -5,6 +5,8 @@ import io.tailrace.console.ConsoleOptions;
 import io.tailrace.console.ConsoleServlet;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.DeclaredSettings;
+import io.tailrace.executor.handler.Handlers;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Clock;
 import java.util.Map;
@@ -35,6 +37,21 @@ public class TailraceConsoleAutoConfiguration {
         throw new StartRefused("tailrace.console.enabled needs the dependency io.tailrace:tailrace-console");
     }
 
+    /** Adds what the handlers declare. The console does not need the executor's classes, so this hides them. */
+    interface DeclaredConfig {
+        TailraceConfig of(TailraceConfig config);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(Handlers.class)
+    @ConditionalOnProperty(name = "tailrace.enabled", matchIfMissing = true)
+    static class HandlersConfiguration {
+        @Bean
+        DeclaredConfig tailraceConsoleDeclarations(ObjectProvider<Handlers> handlers) {
+            return config -> DeclaredSettings.apply(config, handlers.getIfUnique(Handlers::none));
+        }
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(Console.class)
     @ConditionalOnProperty(name = "tailrace.enabled", matchIfMissing = true)
@@ -42,7 +59,7 @@ public class TailraceConsoleAutoConfiguration {
 
         @Bean
         @ConditionalOnMissingBean
-        Console tailraceConsole(ObjectProvider<TailraceConfig> configs) {
+        Console tailraceConsole(ObjectProvider<TailraceConfig> configs, ObjectProvider<DeclaredConfig> declared) {
             TailraceConfig config = configs.getIfAvailable();
             if (config == null) {
                 throw new StartRefused(
@@ -50,7 +67,8 @@ public class TailraceConsoleAutoConfiguration {
             }
             var options = new ConsoleOptions(
                     config.console().readOnly(), config.console().showPayloads());
-            return new Console(config, options, Clock.systemUTC());
+            DeclaredConfig complete = declared.getIfAvailable();
+            return new Console(complete == null ? config : complete.of(config), options, Clock.systemUTC());
         }
 
         @Bean

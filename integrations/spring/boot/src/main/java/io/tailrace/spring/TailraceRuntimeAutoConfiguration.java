@@ -15,6 +15,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
 /**
  * Runs the engine, router or executor, as {@code tailrace.parts} selects, inside a Spring Boot application with its
@@ -25,6 +26,11 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBean(TailraceTemplate.class)
 @EnableConfigurationProperties(TailraceProperties.class)
 public class TailraceRuntimeAutoConfiguration {
+    @Bean
+    RunnerWait tailraceRunnerWait(ConfigurableApplicationContext context) {
+        return new RunnerWait(context);
+    }
+
     @Bean
     ConfigLoader tailraceConfigLoader(ConfigurableApplicationContext context) {
         return new ConfigLoader(context);
@@ -50,8 +56,13 @@ public class TailraceRuntimeAutoConfiguration {
             Tailrace.Builder builder,
             Handlers handlers,
             ObjectProvider<MeterRegistry> registry,
-            TailraceProperties properties) {
-        builder.handlers(handlers)
+            TailraceProperties properties,
+            ConfigLoader settings,
+            RunnerWait runners,
+            Environment environment) {
+        Handlers waiting = handlers.toBuilder().beginWhen(() -> runners.isOver() && handlers.mayBegin()).build();
+        builder.handlers(waiting)
+                .keepAlive(environment.getProperty("tailrace.keep-alive", Boolean.class, true))
                 .parts(properties.parts().stream()
                         .map(part -> PartType.valueOf(part.name()))
                         .toArray(PartType[]::new));
@@ -63,11 +74,7 @@ public class TailraceRuntimeAutoConfiguration {
                             "The Schedule beans have no effect in this process, because tailrace.parts has no executor.");
         }
         // The check runs at the start, when Flyway and Liquibase have finished.
-        return new TailraceLifecycle(builder, () -> {
-            if (properties.parts().contains(TailraceProperties.Part.EXECUTOR)
-                    && handlers.transactions().orElse(null) instanceof SpringTransactions transactions) {
-                PoolCheck.run(builder.config(), handlers, transactions.dataSource());
-            }
-        });
+        boolean hasExecutor = properties.parts().contains(TailraceProperties.Part.EXECUTOR);
+        return new TailraceLifecycle(builder, new StartPreparation(builder, waiting, hasExecutor, settings));
     }
 }

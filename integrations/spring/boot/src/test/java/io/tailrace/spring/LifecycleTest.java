@@ -64,7 +64,7 @@ class LifecycleTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("does not connect to the source database"));
-        runner.withPropertyValues("spring.datasource.hikari.maximum-pool-size=8")
+        runner.withPropertyValues("spring.datasource.hikari.maximum-pool-size=8", "tailrace.executor.workers=8")
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining("maximum-pool-size above 8"));
     }
 
