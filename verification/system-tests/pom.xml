@@ -58,6 +58,12 @@
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-spring-boot-dev</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-modulith</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

@@ -58,6 +58,12 @@
       <artifactId>tailrace-testing-postgres</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- Provides @TailracePipelineTest. -->
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-spring-boot-dev</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-test</artifactId>

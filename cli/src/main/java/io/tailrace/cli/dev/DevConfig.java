@@ -29,20 +29,20 @@ public final class DevConfig {
 
     static final int POSTGRES_PORT = 15_432;
     static final int KAFKA_PORT = 19_092;
-    private static final int HTTP_PORT = 9464;
+    static final int HTTP_PORT = 9464;
 
     private DevConfig() {}
 
-    static TailraceConfig readOrCreate(Path dataDirectory) throws IOException {
+    static TailraceConfig readOrCreate(Path dataDirectory, DevPorts ports) throws IOException {
         Path file = dataDirectory.resolve(FILE_NAME);
         if (!Files.exists(file)) {
             Files.writeString(
                     file,
                     initialYaml(
-                            freePort(POSTGRES_PORT),
-                            freePort(KAFKA_PORT),
-                            freePort(HTTP_PORT),
-                            stateDirectory(dataDirectory)));
+                            ports.postgres == null ? freePort(POSTGRES_PORT) : ports.postgres,
+                            ports.kafka == null ? freePort(KAFKA_PORT) : ports.kafka,
+                            ports.http == null ? freePort(HTTP_PORT) : ports.http,
+                            stateDirectory(dataDirectory)) + (ports.console == null ? "" : "console:\n  port: " + ports.console + "\n"));
         }
         TailraceConfig config = ConfigFile.read(file);
         if (config.sources().size() > 1) {
@@ -51,6 +51,7 @@ public final class DevConfig {
                                     .formatted(ProgramName.get(), file)
                             + " PostgreSQL and Kafka, and `%s run --config <file>`".formatted(ProgramName.get()));
         }
+        ports.requireSameAs(config, file);
         return config;
     }
 
@@ -98,7 +99,7 @@ public final class DevConfig {
     }
 
     /** Returns the preferred port if it is free, and otherwise any free port. */
-    private static int freePort(int preferred) throws IOException {
+    static int freePort(int preferred) throws IOException {
         try (ServerSocket socket = new ServerSocket(preferred, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         } catch (IOException e) {

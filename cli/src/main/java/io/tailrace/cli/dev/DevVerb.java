@@ -30,6 +30,7 @@ import java.sql.SQLException;
 import java.util.EnumSet;
 import java.util.Set;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The {@code dev} verb, which runs PostgreSQL, Kafka and Tailrace locally and keeps their data across restarts. */
@@ -38,6 +39,7 @@ import picocli.CommandLine.Option;
         description = {
             "Run PostgreSQL, Kafka and all parts of Tailrace on this machine, without Docker, until Ctrl-C.",
             "Data is kept across restarts. Other verbs use this stack by default when run in the same directory.",
+            "The first start writes the ports to tailrace.yml in the data directory. To change them later, edit that file.",
             DevVerb.SECURITY_WARNING
         },
         footer = {
@@ -65,8 +67,12 @@ public final class DevVerb extends Verb {
             description = "Where the servers' data and the configuration are kept (default: .tailrace/dev).")
     private Path directory = ConfigOption.DEV_DIRECTORY;
 
+    @Mixin
+    private final DevPorts ports = new DevPorts();
+
     @Override
     public Integer call() throws IOException, InterruptedException, SQLException {
+        ports.requireValid();
         ServerPackage.requireInstalled();
         try (GracefulShutdown shutdown = GracefulShutdown.install();
                 FileChannel file = openLockFile();
@@ -76,7 +82,7 @@ public final class DevVerb extends Verb {
                 throw new VerbFailedException("another `" + ProgramName.get() + " dev` runs on " + data
                         + "; stop it or choose another --data");
             }
-            TailraceConfig config = DevConfig.readOrCreate(data);
+            TailraceConfig config = DevConfig.readOrCreate(data, ports);
             Path yaml = data.resolve(DevConfig.FILE_NAME);
             Set<PartType> parts =
                     noExecutor ? EnumSet.of(PartType.ENGINE, PartType.ROUTER) : EnumSet.allOf(PartType.class);

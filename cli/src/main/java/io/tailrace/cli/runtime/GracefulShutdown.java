@@ -56,6 +56,11 @@ public final class GracefulShutdown implements AutoCloseable {
         return requested.isStoppedWithin(timeout);
     }
 
+    /** Requests shutdown without a signal, and so without the stop timeout. */
+    public void request() {
+        requested.stop();
+    }
+
     public void awaitRequest() throws InterruptedException {
         requested.awaitStop();
     }

@@ -1,0 +1,70 @@
+package io.tailrace.cli.dev;
+
+import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.config.TailraceConfig;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The port options of {@code dev}. The first start writes them to the configuration file, where other verbs find them. */
+final class DevPorts {
+
+    @Option(
+            names = "--postgres-port",
+            paramLabel = "<port>",
+            description = "PostgreSQL's port (default: " + DevConfig.POSTGRES_PORT + ", or else a free one).")
+    @Nullable
+    Integer postgres;
+
+    @Option(
+            names = "--kafka-port",
+            paramLabel = "<port>",
+            description = "Kafka's port (default: " + DevConfig.KAFKA_PORT + ", or else a free one).")
+    @Nullable
+    Integer kafka;
+
+    @Option(
+            names = "--http-port",
+            paramLabel = "<port>",
+            description = "The port for metrics and health (default: " + DevConfig.HTTP_PORT + ", or else a free one).")
+    @Nullable
+    Integer http;
+
+    @Option(
+            names = "--console-port",
+            paramLabel = "<port>",
+            description = "The console's port (default: 9480). While it is in use, the console takes a free one.")
+    @Nullable
+    Integer console;
+
+    void requireValid() {
+        Set<Integer> given = new HashSet<>();
+        for (Integer port : Arrays.<@Nullable Integer>asList(postgres, kafka, http, console)) {
+ if (port == null) { continue; }
+            if (port < 1 || port > 65_535) {
+                throw new UsageError("a port must be 1 to 65535, is " + port);
+            }
+            if (!given.add(port)) {
+                throw new UsageError("port " + port + " is given twice; each option needs its own");
+            }
+        }
+    }
+
+    /** The file is never rewritten, because the user may have edited it. */
+    void requireSameAs(TailraceConfig config, Path file) {
+        requireSame(postgres, config.source().port(), "source.port", file);
+        requireSame(kafka, DevConfig.kafkaPort(config), "kafka.bootstrap-servers", file);
+        requireSame(http, config.http().port(), "http.port", file);
+        requireSame(console, config.console().port(), "console.port", file);
+    }
+
+    private static void requireSame(@Nullable Integer given, int configured, String key, Path file) {
+        if (given != null && given != configured) {
+            throw new UsageError("an earlier start chose port %d; to use %d, set %s in %s"
+                    .formatted(configured, given, key, file));
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package io.tailrace.spring.dev;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.spring.TailraceTemplate;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.context.event.ApplicationPreparedEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.MapPropertySource;
+
+/**
+ * Decides whether an application gets local servers, and connects it to them. That happens when all beans are defined and
+ * none is created, so that a DataSource or service connection of the application's own is known.
+ */
+final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
+    /** Not below {@code tailrace.}, because it is no setting. */
+    static final String PIPELINE_TEST = "io.tailrace.pipeline-test";
+
+    private static final Log LOG = LogFactory.getLog(LocalRun.class);
+
+    /** By data directory. DevTools does not reload this class, so the servers outlive a restart. */
+    private static final Map<Path, Started> STARTED = new HashMap<>();
+
+    private record Started(String settings, ServersProcess servers) {}
+
+    @Override
+    public void onApplicationEvent(ApplicationPreparedEvent event) {
+        ConfigurableApplicationContext context = event.getApplicationContext();
+        context.addBeanFactoryPostProcessor(beans -> {
+            if (beans.getBeanNamesForType(TailraceTemplate.class, true, false).length == 0) {
+                return;
+            }
+            if (context.getEnvironment().containsProperty(PIPELINE_TEST)) {
+                startForTest(context);
+            } else if (!Project.isTestOrBuildStep()) {
+                startForRun(context, event.getSpringApplication().getMainApplicationClass());
+            }
+        });
+    }
+
+    private static void startForTest(ConfigurableApplicationContext context) {
+        requireReplaceable(context, "@TailracePipelineTest");
+        LocalSettings settings = new LocalSettings(context, "test");
+        ServersProcess servers = ServersProcess.start(null, settings.forChild());
+        // What is registered first is destroyed last.
+        ((DefaultSingletonBeanRegistry) context.getBeanFactory())
+                .registerDisposableBean("tailraceLocalServers", servers::close);
+        connect(context, settings, servers.addresses());
+    }
+
+    private static void startForRun(ConfigurableApplicationContext context, @Nullable Class<?> mainClass) {
+        Environment environment = context.getEnvironment();
+        Boolean enabled = environment.getProperty("tailrace.dev.enabled", Boolean.class);
+        if (Boolean.FALSE.equals(enabled)) {
+            return;
+        }
+        Optional<Path> project = Project.of(mainClass);
+        if (project.isEmpty()) {
+            LOG.warn("Tailrace starts no local servers, because the application does not run from the classes of a Maven"
+                    + " or Gradle project. Leave tailrace-spring-boot-dev out of the package; see docs/use/local-runs.md.");
+            return;
+        }
+        Optional<String> own = enabled == null ? ownServer(context) : Optional.empty();
+        if (own.isPresent()) {
+            LOG.info("Tailrace starts no local servers, because the application has " + own.get()
+                    + ". Set tailrace.dev.enabled=true to use a local PostgreSQL and Kafka instead.");
+            return;
+        }
+        requireReplaceable(context, "tailrace.dev.enabled");
+        LocalSettings settings = new LocalSettings(context, "dev");
+        // A database belongs to one namespace.
+        Path data = project.get()
+                .resolve(environment.getProperty("tailrace.dev.data", ".tailrace/local"))
+                .resolve(settings.namespace())
+                .normalize();
+        connect(context, settings, startOrReuse(data, settings.forChild()).addresses());
+    }
+
+    /** Names the first property or bean with which the application chooses a database or Kafka. */
+    static Optional<String> ownServer(ConfigurableApplicationContext context) {
+        OwnServers own = new OwnServers(context.getEnvironment(), context.getBeanFactory());
+        return own.property()
+                .or(own::fixedConnection)
+                .or(own::dataSource)
+                .or(() -> new LocalSettings(context, "dev").ownServer());
+    }
+
+    private static void requireReplaceable(ConfigurableApplicationContext context, String request) {
+        OwnServers own = new OwnServers(context.getEnvironment(), context.getBeanFactory());
+        own.fixedConnection().ifPresent(connection -> {
+            throw new StartRefused("%s asks for local servers, but %s connects to another server: remove one of the two"
+                    .formatted(request, connection));
+        });
+        own.dataSource()
+                .ifPresent(bean -> LOG.warn("The local PostgreSQL is used only if " + bean
+                        + " takes its address and user from spring.datasource.url and spring.datasource.username."));
+    }
+
+    private static synchronized ServersProcess startOrReuse(Path data, String settings) {
+        Started earlier = STARTED.get(data);
+        if (earlier != null) {
+            if (earlier.settings().equals(settings) && earlier.servers().isAlive()) {
+                return earlier.servers();
+            }
+            earlier.servers().close();
+        }
+        ServersProcess servers = ServersProcess.start(data, settings);
+        STARTED.put(data, new Started(settings, servers));
+        // These handlers run after the contexts are closed.
+        SpringApplication.getShutdownHandlers().add(servers::close);
+        return servers;
+    }
+
+    private static void connect(
+            ConfigurableApplicationContext context, LocalSettings settings, ServersProcess.Addresses local) {
+        Map<String, Object> properties =
+                new OwnServers(context.getEnvironment(), context.getBeanFactory()).replacedBy(local);
+        properties.putAll(settings.applyTo(local));
+        context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("tailraceLocalServers", properties));
+        LOG.info("""
+                Tailrace's local servers run. Every user of this machine can reach them without a password.
+                  Console     %s
+                  PostgreSQL  %s?user=postgres
+                  Kafka       %s\
+                """.formatted(local.console(), local.jdbcUrl(), local.kafka()));
+    }
+}
