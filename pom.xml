@@ -27,6 +27,7 @@
     <module>integrations/bom</module>
     <module>integrations/jackson3</module>
     <module>integrations/opentelemetry</module>
+    <module>integrations/migrations</module>
     <module>integrations/testing</module>
     <module>integrations/testing-postgres</module>
     <module>integrations/console</module>
@@ -179,6 +180,11 @@
       <dependency>
         <groupId>io.tailrace</groupId>
         <artifactId>tailrace-opentelemetry</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tailrace</groupId>
+        <artifactId>tailrace-migrations</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

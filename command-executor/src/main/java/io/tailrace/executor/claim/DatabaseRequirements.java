@@ -1,5 +1,6 @@
 package io.tailrace.executor.claim;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
@@ -126,7 +127,7 @@ record DatabaseRequirements(
                             .formatted(transactionTimeout, limitMillis, role));
         }
         if (missing != null) {
-            problems.add("the database has no function " + missing + ": run tailrace db migrate" + migrationHint);
+            problems.add("the database has no function " + missing + ": " + StartRefused.MIGRATION_ADVICE + migrationHint);
         } else if (!hasPrivileges) {
             problems.add(
                     ("role %1$s lacks privileges on %2$s or on required functions: GRANT %4$s ON %2$s TO %1$s; GRANT EXECUTE "

@@ -1,5 +1,6 @@
 package io.tailrace.executor.claim;
 
+import io.tailrace.contract.StartRefused;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.tailrace.contract.config.LimitConfig;
@@ -79,7 +80,7 @@ public final class PermitTable {
                 connection,
                 UNUSABLE_FUNCTIONS,
                 row -> row.getBoolean(2)
-                        ? "limits need the database function %s: run tailrace db migrate".formatted(row.getString(1))
+                        ? "limits need the database function %s: %s".formatted(row.getString(1), StartRefused.MIGRATION_ADVICE)
                         : "role %1$s may not call the functions for limits: GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %2$s TO %1$s"
                                 .formatted(row.getString(3), schema),
                 Sql.array(connection, "text", FUNCTIONS, function -> schema + "." + function));

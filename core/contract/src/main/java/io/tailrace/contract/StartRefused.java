@@ -8,6 +8,10 @@ import java.util.List;
  */
 public final class StartRefused extends RuntimeException {
 
+    /** The fix for a schema that is missing or too old. */
+    public static final String MIGRATION_ADVICE = "run tailrace db migrate, set tailrace.migrate=true in Spring Boot,"
+            + " call migrate() on Tailrace.Builder, or add tailrace-migrations to Flyway or Liquibase";
+
     private static final long serialVersionUID = 1L;
 
     public StartRefused(String problem) {

@@ -1,0 +1,5 @@
+/** Lets Flyway and Liquibase install and upgrade Tailrace's schema, in a build, a job or an application. */
+@NullMarked
+package io.tailrace.migrations;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,168 @@
+package io.tailrace.spring;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.schema.SchemaUpdate;
+import io.tailrace.schema.Scope;
+import io.tailrace.spring.settings.SpringSettings;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/**
+ * Runs the {@link SchemaUpdate} of a Spring application. It looks its beans up late and never needs the transaction
+ * manager, because JPA's manager waits for the migrations. Thread-safe.
+ */
+final class SpringMigration {
+    private static final System.Logger LOG = System.getLogger(SpringMigration.class.getName());
+
+    private final ConfigurableApplicationContext context;
+    private volatile boolean done;
+
+    SpringMigration(ConfigurableApplicationContext context) {
+        this.context = context;
+    }
+
+    /** An application's own {@link TailraceDatabase} reveals its data source only together with the manager. */
+    static boolean canRunEarly(BeanFactory beans) {
+        return beans.containsBean(DatabaseChoice.DEFAULT_BEAN);
+    }
+
+    /** Migrates as the application's role, unless a tool has migrated. */
+    void runUnlessDone() {
+        if (done) {
+            return;
+        }
+        SchemaUpdate update = newUpdate();
+        try (Connection connection = DatabaseChoice.dataSource(context).getConnection()) {
+            update.run(connection);
+        } catch (SQLException e) {
+            throw refusal(e);
+        }
+    }
+
+    void runForTool(DataSource tool) {
+        try (Connection connection = tool.getConnection()) {
+            runForTool(tool, connection);
+        } catch (SQLException e) {
+            throw refusal(e);
+        }
+    }
+
+    /** Migrates as a tool's role, and grants to the application's. Does nothing if the tool has another database. */
+    void runForTool(DataSource tool, Connection connection) {
+        if (!canRunEarly(context)) {
+            return;
+        }
+        SchemaUpdate update = newUpdate();
+        DataSource application = DatabaseChoice.dataSource(context);
+        try {
+            if (!application.equals(tool)) {
+                try (Connection own = application.getConnection()) {
+                    if (!isSameDatabase(own, connection)) {
+                        return;
+                    }
+                    String role = query(own, "SELECT current_user");
+                    if (!role.equals(query(connection, "SELECT current_user"))) {
+                        grant(update, role);
+                    }
+                }
+            }
+            update.run(connection);
+            done = true;
+        } catch (SQLException e) {
+            throw refusal(e);
+        }
+    }
+
+    private void grant(SchemaUpdate update, String role) {
+        // Without the runtime, tailrace.parts keeps its default but nothing runs.
+        if (context.getBeanProvider(TailraceConfig.class).getIfAvailable() != null
+                && context.getBean(TailraceProperties.class).parts().contains(TailraceProperties.Part.EXECUTOR)) {
+            update.grantExecutorTo(role);
+        } else {
+            update.grantTo(role);
+        }
+    }
+
+    /** Only logs, because an application that merely publishes may start before its database or its migration. */
+    void reportMissingSchema() {
+        TableNames tables = tables();
+        try (Connection connection = DatabaseChoice.dataSource(context).getConnection()) {
+            if (!SchemaUpdate.hasFunctions(connection, tables, Scope.ALL)) {
+                LOG.log(
+                        System.Logger.Level.ERROR,
+                        "Tailrace's tables in schema %s are missing or older than this release, so writes can fail: %s"
+                                .formatted(tables.schema(), StartRefused.MIGRATION_ADVICE));
+            }
+        } catch (SQLException | RuntimeException e) {
+            LOG.log(System.Logger.Level.DEBUG, "Tailrace's schema could not be checked", e);
+        }
+    }
+
+    private TableNames tables() {
+        return context.getBeanProvider(TailraceConfig.class)
+                .getIfAvailable(() -> new SpringSettings(context.getEnvironment()).forClient())
+                .sources()
+                .get(0)
+                .tables();
+    }
+
+    private SchemaUpdate newUpdate() {
+        TailraceConfig config = context.getBeanProvider(TailraceConfig.class).getIfAvailable();
+        SchemaUpdate update = config == null ? withoutRuntime() : SchemaUpdate.of(config.eachSource().get(0));
+        return context.getBeanProvider(TailraceMigrationAutoConfiguration.WithoutSlot.class).getIfAvailable() == null
+                ? update
+                : update.withoutSlot();
+    }
+
+    private SchemaUpdate withoutRuntime() {
+        Binder binder = Binder.get(context.getEnvironment());
+        TableNames tables = tables();
+        String namespace = binder.bind("tailrace.namespace", String.class)
+                .orElseThrow(() -> new StartRefused(
+                        "tailrace.migrate needs tailrace.namespace, which names the slot: set it to the namespace of the engine"));
+        SchemaUpdate update = SchemaUpdate.of(namespace).tables(tables);
+        binder.bind("tailrace.sources[0].name", String.class).ifBound(update::source);
+        binder.bind("tailrace.source.name", String.class).ifBound(update::source);
+        return update;
+    }
+
+    /** An advisory lock conflicts only within one database of one server, whatever the addresses look like. */
+    private static boolean isSameDatabase(Connection own, Connection other) throws SQLException {
+        if (!other.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
+            return false;
+        }
+        String tryLock = "SELECT pg_catalog.pg_try_advisory_xact_lock(%s)::text"
+                .formatted(UUID.randomUUID().getLeastSignificantBits());
+        boolean autoCommit = own.getAutoCommit();
+        own.setAutoCommit(false);
+        try {
+            return Boolean.parseBoolean(query(own, tryLock)) && !Boolean.parseBoolean(query(other, tryLock));
+        } finally {
+            own.rollback();
+            own.setAutoCommit(autoCommit);
+        }
+    }
+
+    private static String query(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(sql)) {
+            row.next();
+            return row.getString(1);
+        }
+    }
+
+    private static StartRefused refusal(SQLException cause) {
+        StartRefused refusal = new StartRefused("tailrace.migrate is true, but the migration failed: " + cause.getMessage());
+        refusal.initCause(cause);
+        return refusal;
+    }
+}

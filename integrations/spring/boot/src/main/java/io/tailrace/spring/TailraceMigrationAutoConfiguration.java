@@ -1,0 +1,111 @@
+package io.tailrace.spring;
+
+import io.tailrace.schema.SchemaUpdate;
+import liquibase.integration.spring.SpringLiquibase;
+import org.flywaydb.core.api.callback.Callback;
+import org.flywaydb.core.api.callback.Context;
+import org.flywaydb.core.api.callback.Event;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.autoconfigure.AbstractDependsOnBeanFactoryPostProcessor;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+
+/**
+ * Installs or upgrades Tailrace's schema at the start if {@code tailrace.migrate} is true. With Flyway or Liquibase, that
+ * happens on the tool's connection, before the application's own migrations.
+ */
+@AutoConfiguration(after = TailraceAutoConfiguration.class)
+@ConditionalOnBean(TailraceTemplate.class)
+public class TailraceMigrationAutoConfiguration {
+    /** The bean that exists once the schema is migrated. */
+    static final String SCHEMA_BEAN = "tailraceSchema";
+
+    private static final String MIGRATE = "tailrace.migrate";
+
+    /** A bean of this type selects {@link SchemaUpdate#withoutSlot}, for the database of a test. */
+    public static final class WithoutSlot {}
+
+    @Bean
+    SpringMigration tailraceMigration(ConfigurableApplicationContext context) {
+        return new SpringMigration(context);
+    }
+
+    @Bean(SCHEMA_BEAN)
+    @Lazy(false)
+    @ConditionalOnProperty(MIGRATE)
+    InitializingBean tailraceSchema(SpringMigration migration) {
+        return migration::runUnlessDone;
+    }
+
+    /** {@link InitializationOrder} has no effect in an application without Boot's database initialization. */
+    @Bean
+    @ConditionalOnProperty(MIGRATE)
+    static AbstractDependsOnBeanFactoryPostProcessor tailraceTemplateAwaitsSchema() {
+        return new AbstractDependsOnBeanFactoryPostProcessor(TailraceTemplate.class, SCHEMA_BEAN) {};
+    }
+
+    @Bean
+    @ConditionalOnProperty(name = MIGRATE, havingValue = "false", matchIfMissing = true)
+    ApplicationListener<ApplicationStartedEvent> tailraceSchemaCheck(SpringMigration migration) {
+        return event -> migration.reportMissingSchema();
+    }
+
+    /** Migrating before Flyway has created its history would make it take a shared schema for a used one. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(Callback.class)
+    @ConditionalOnProperty(MIGRATE)
+    static class WithFlyway {
+        @Bean
+        Callback tailraceFlywayCallback(SpringMigration migration) {
+            return new Callback() {
+                @Override
+                public boolean supports(Event event, Context context) {
+                    return event == Event.BEFORE_MIGRATE;
+                }
+
+                @Override
+                public boolean canHandleInTransaction(Event event, Context context) {
+                    return false;
+                }
+
+                @Override
+                public void handle(Event event, Context context) {
+                    migration.runForTool(context.getConfiguration().getDataSource(), context.getConnection());
+                }
+
+                @Override
+                public String getCallbackName() {
+                    return "Tailrace";
+                }
+            };
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(SpringLiquibase.class)
+    @ConditionalOnProperty(MIGRATE)
+    static class WithLiquibase {
+        @Bean
+        static BeanPostProcessor tailraceBeforeLiquibase(ObjectProvider<SpringMigration> migration) {
+            return new BeanPostProcessor() {
+                @Override
+                public Object postProcessBeforeInitialization(Object bean, String name) {
+                    if (bean instanceof SpringLiquibase liquibase && liquibase.getDataSource() != null) {
+                        migration.getObject().runForTool(liquibase.getDataSource());
+                    }
+                    return bean;
+                }
+            };
+        }
+    }
+}
