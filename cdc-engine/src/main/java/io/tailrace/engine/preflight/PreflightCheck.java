@@ -1,5 +1,6 @@
 package io.tailrace.engine.preflight;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.position.WalPosition;
@@ -20,7 +21,7 @@ import java.util.Optional;
 public record PreflightCheck(
         String namespace, String database, String slotName, String publicationName, TableNames tables) {
 
-    private static final String MIGRATE_ADVICE = "Run: tailrace db migrate";
+    private static final String MIGRATE_ADVICE = "Fix: " + StartRefused.MIGRATION_ADVICE;
 
     /** The kind of gap that remains after a problem is no longer visible. */
     public enum GapKind {

@@ -1,5 +1,6 @@
 package io.tailrace.postgres;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.schedule.Schedule;
@@ -49,8 +50,8 @@ public final class ScheduleSql {
     public static Optional<String> setupProblem(SQLException error, SourceConfig source) {
         return switch (String.valueOf(error.getSQLState())) {
             case "42883", "3F000" ->
-                Optional.of("the database %s lacks the functions for schedules; run \"tailrace db migrate\""
-                        .formatted(source.database()));
+                Optional.of("the database %s lacks the functions for schedules; %s"
+                        .formatted(source.database(), StartRefused.MIGRATION_ADVICE));
             case "42501" ->
                 Optional.of(("the role %2$s may not call the functions for schedules;"
                                 + " for an executor or operator, run GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %1$s TO %2$s;"

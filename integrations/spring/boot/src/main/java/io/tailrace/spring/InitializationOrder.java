@@ -34,6 +34,7 @@ final class InitializationOrder {
             Set<String> names = new HashSet<>(List.of(beans.getBeanNamesForType(TailraceTemplate.class, true, false)));
             // By name, because its class needs the runtime.
             names.add("tailraceLifecycle");
+            names.add(TailraceMigrationAutoConfiguration.CHECK_BEAN);
             if (!SpringMigration.canRunEarly(beans)) {
                 names.add(SCHEMA);
             }

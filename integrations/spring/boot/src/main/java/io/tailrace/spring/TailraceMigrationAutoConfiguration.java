@@ -30,6 +30,8 @@ public class TailraceMigrationAutoConfiguration {
     /** The bean that exists once the schema is migrated. */
     static final String SCHEMA_BEAN = "tailraceSchema";
 
+    static final String CHECK_BEAN = "tailraceSchemaCheck";
+
     private static final String MIGRATE = "tailrace.migrate";
 
     /** A bean of this type selects {@link SchemaUpdate#withoutSlot}, for the database of a test. */
@@ -54,7 +56,7 @@ public class TailraceMigrationAutoConfiguration {
         return new AbstractDependsOnBeanFactoryPostProcessor(TailraceTemplate.class, SCHEMA_BEAN) {};
     }
 
-    @Bean
+    @Bean(CHECK_BEAN)
     @ConditionalOnProperty(name = MIGRATE, havingValue = "false", matchIfMissing = true)
     ApplicationListener<ApplicationStartedEvent> tailraceSchemaCheck(SpringMigration migration) {
         return event -> migration.reportMissingSchema();

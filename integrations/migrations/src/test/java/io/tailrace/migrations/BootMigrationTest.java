@@ -1,0 +1,88 @@
+package io.tailrace.migrations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.spring.TailraceDatabase;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.logging.Logger;
+import javax.sql.DataSource;
+import org.flywaydb.core.api.callback.Callback;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+
+/** The order of the migration among the beans of an application that only publishes. */
+@RealParts
+@Tag("ci")
+class BootMigrationTest {
+    @EnableAutoConfiguration
+    static class OwnCallback {
+        @Bean
+        Callback callback() {
+            return new FlywayCallback();
+        }
+    }
+
+    static class OwnDatabase extends Shop.Application {
+        @Bean
+        TailraceDatabase database(DataSource dataSource, JdbcTransactionManager manager) {
+            return new TailraceDatabase(dataSource, manager);
+        }
+    }
+
+    @Test
+    void migratesBeforeBootsScripts(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.start(Shop.Application.class, "spring.datasource.username=" + shop.owner, "spring.sql.init.mode=always",
+                "spring.sql.init.schema-locations=classpath:db/script.sql").close();
+        assertThat(shop.captured()).containsExactly("shop.scripted");
+    }
+
+    @Test
+    void lazyTemplateWaitsForFlyway(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.start(OwnCallback.class, "tailrace.migrate=false", "spring.flyway.enabled=true",
+                "spring.flyway.placeholders.tailrace_namespace=" + stack.namespace()).close();
+        assertThat(shop.captured()).containsExactly("shop.migrated");
+    }
+
+    @Test
+    void leavesAnotherDatabaseOfFlywayAlone(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        String other = stack.anotherDatabase("other");
+        stack.execute("ALTER DATABASE %s OWNER TO %s".formatted(other, shop.owner));
+        shop.start(Shop.Application.class, "spring.datasource.username=" + shop.owner, "spring.flyway.enabled=true",
+                "spring.flyway.locations=none", "spring.flyway.url=" + shop.url().replace(stack.database(), other)).close();
+        assertThat(shop.query("SELECT database FROM pg_replication_slots WHERE database IN (current_database(), '%s')".formatted(other)))
+                .containsExactly(stack.database());
+    }
+
+    @Test
+    void ownDatabaseBeanCausesNoCycle(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.start(OwnDatabase.class, "spring.datasource.username=" + shop.owner, "spring.flyway.enabled=true", "spring.flyway.locations=none").close();
+        assertThat(shop.query("SELECT namespace FROM tailrace.source")).containsExactly(stack.namespace());
+    }
+
+    @Test
+    void logsAMissingSchema(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        List<String> lines = new ArrayList<>();
+        Logger log = Logger.getLogger("io.tailrace.spring.SpringMigration");
+        log.setFilter(line -> lines.add(line.getMessage()));
+        try {
+            shop.start(Shop.Application.class, "tailrace.migrate=false").close();
+            assertThat(lines).singleElement().asString().contains("tailrace.migrate=true", "db migrate", "Flyway");
+            shop.start(OwnCallback.class, "tailrace.migrate=false", "spring.flyway.enabled=true",
+                    "spring.flyway.placeholders.tailrace_namespace=" + stack.namespace()).close();
+            assertThat(lines).hasSize(1);
+        } finally {
+            log.setFilter(null);
+        }
+    }
+}

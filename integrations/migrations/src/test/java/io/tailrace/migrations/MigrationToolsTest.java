@@ -1,0 +1,187 @@
+package io.tailrace.migrations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.migrations.Shop.Way;
+import io.tailrace.schema.ReleasedSchema;
+import io.tailrace.schema.Schema;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.io.StringWriter;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
+import liquibase.Contexts;
+import liquibase.LabelExpression;
+import liquibase.Liquibase;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs Flyway and Liquibase, alone and in Spring Boot. */
+@RealParts
+class MigrationToolsTest {
+    private static final String PUBLISH = "INSERT INTO tailrace.outbox (event_name) VALUES ('shop.ordered')";
+    private static final String CATALOG_VERSIONS =
+            "SELECT oid || '/' || xmin FROM pg_proc WHERE pronamespace = 'tailrace'::regnamespace ORDER BY oid";
+
+    @ParameterizedTest
+    @EnumSource
+    void installsOnceAndCapturesRowsOfTheFirstMigration(Way way, Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.migrate(way);
+        shop.as(shop.app).execute(PUBLISH);
+        List<String> before = shop.query(CATALOG_VERSIONS);
+
+        shop.migrate(way);
+
+        assertThat(shop.query(CATALOG_VERSIONS)).isEqualTo(before);
+        assertThat(shop.captured()).containsExactly("shop.migrated", "shop.ordered");
+        assertThatThrownBy(() -> shop.as(shop.app).execute("TABLE tailrace.outbox")).hasStackTraceContaining("permission denied");
+        assertCurrent(stack);
+    }
+
+    @Tag("ci")
+    @ParameterizedTest
+    @CsvSource({"FLYWAY, 11", "FLYWAY, 13", "LIQUIBASE, 11", "LIQUIBASE, 13", "BOOT_FLYWAY, 11", "BOOT_LIQUIBASE, 13"})
+    void upgradeKeepsRowsAndNeedsNoReplication(Way way, int version, Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        try (Connection connection = shop.dataSource(shop.owner).getConnection()) {
+            ReleasedSchema.install(connection, version, shop.ownership);
+        }
+        stack.execute(PUBLISH, "INSERT INTO tailrace.internal_command (command_name) VALUES ('remind')",
+                "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO " + shop.app,
+                "ALTER ROLE " + shop.owner + " NOREPLICATION");
+
+        shop.migrate(way);
+
+        assertCurrent(stack);
+        assertThat(shop.query("SELECT command_name FROM tailrace.internal_command")).containsExactly("remind");
+        assertThat(shop.query("SELECT event_name FROM tailrace.outbox")).contains("shop.ordered");
+        shop.as(shop.app).execute("SELECT tailrace.declare_schedule('a', 'a', '@daily')");
+        stack.execute("ALTER ROLE " + shop.owner + " REPLICATION");
+        assertThat(shop.captured()).containsExactly("shop.ordered", "shop.migrated");
+    }
+
+    /** An open transaction holds the first instance at the slot until the second has arrived. */
+    @Tag("ci")
+    @ParameterizedTest
+    @EnumSource(names = {"FLYWAY", "LIQUIBASE", "BOOT_FLYWAY"})
+    void twoInstancesMigrateAtOnce(Way way, Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        FutureTask<?> first;
+        FutureTask<?> second;
+        try (Connection writer = stack.connect(); Statement statement = writer.createStatement()) {
+            statement.execute("BEGIN; SELECT pg_current_xact_id()");
+            first = startUntil(shop, way, "wait_event = 'transactionid'");
+            second = startUntil(shop, way, way == Way.LIQUIBASE ? "state = 'idle in transaction' AND query LIKE '%changeloglock%'" : "wait_event = 'advisory'");
+        }
+        first.get();
+        second.get();
+
+        assertThat(shop.captured()).containsExactly("shop.migrated");
+        assertCurrent(stack);
+    }
+
+    @Tag("ci")
+    @ParameterizedTest
+    @EnumSource
+    void roleWithoutReplicationInstallsNothing(Way way, Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        stack.execute("ALTER ROLE " + shop.owner + " NOREPLICATION");
+
+        assertThatThrownBy(() -> shop.migrate(way)).hasMessageContainingAll("may not create a replication slot", "ALTER ROLE");
+        assertThat(shop.query("SELECT concat(to_regnamespace('tailrace'), to_regclass('orders'))")).containsExactly("");
+    }
+
+    @Tag("ci")
+    @ParameterizedTest
+    @EnumSource
+    void sharesTheApplicationsSchema(Way way, Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.settings.putAll(Map.of("home", "public", "tailrace_schema", "public"));
+        shop.migrate(way);
+        assertThat(shop.captured()).containsExactly("shop.migrated");
+    }
+
+    @Tag("ci")
+    @Test
+    void leavesNoTransactionThatBlocksAConcurrentIndex(Stack stack) throws Exception {
+        assertThat(new Shop(stack).flyway()
+                        .configuration(Map.of("flyway.postgresql.transactional.lock", "false"))
+                        .locations("db/migration", "db/concurrent").load().migrate().migrationsExecuted)
+                .isEqualTo(2);
+    }
+
+    @Tag("ci")
+    @Test
+    void liquibaseRunsAgainForOtherSettingsAndRollsNothingBack(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.migrate(Way.LIQUIBASE);
+        shop.settings.put("tailrace_grant_executor_to", shop.app);
+        shop.migrate(Way.LIQUIBASE);
+        try (Liquibase liquibase = shop.liquibase()) {
+            assertThat(liquibase.listUnrunChangeSets(new Contexts(), new LabelExpression())).isEmpty();
+            liquibase.rollback(2, "");
+        }
+        assertThat(shop.as(shop.app).queryForList("TABLE tailrace.outbox")).hasSize(1);
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // The shortest call of update-sql.
+    void liquibaseChangesNothingWhenItOnlyPrints(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        try (Liquibase liquibase = shop.liquibase()) {
+            assertThatThrownBy(() -> liquibase.update("", new StringWriter())).hasMessageContaining("cannot be printed");
+        }
+        try (Liquibase liquibase = shop.liquibase()) {
+            StringWriter sql = new StringWriter();
+            liquibase.update(new Contexts(), new LabelExpression("!tailrace"), sql);
+            assertThat(sql.toString()).contains("CREATE TABLE orders");
+        }
+        assertThat(shop.query("SELECT concat(to_regnamespace('tailrace'))")).containsExactly("");
+    }
+
+    @Test
+    void namesAllWrongSettings(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.settings.putAll(Map.of("tailrace_namespace", "", "tailrace_shema", "a"));
+        assertThatThrownBy(() -> shop.migrate(Way.FLYWAY)).hasMessageContainingAll("tailrace_shema is unknown", "placeholder tailrace_namespace is missing");
+        assertThatThrownBy(() -> shop.migrate(Way.LIQUIBASE)).hasMessageContaining("parameter tailrace_namespace is missing");
+    }
+
+    @Test
+    void installsTheInboxAlone(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        stack.execute("ALTER ROLE " + shop.owner + " NOREPLICATION");
+        shop.settings.putAll(Map.of("tailrace_namespace", "", "tailrace_only", "inbox"));
+        shop.flyway().locations("none").load().migrate();
+        shop.as(shop.app).execute("SELECT tailrace.begin_delivery('a', gen_random_uuid())");
+    }
+
+    private static FutureTask<?> startUntil(Shop shop, Way way, String session) {
+        FutureTask<?> task = new FutureTask<>(() -> {
+            shop.migrate(way);
+            return way;
+        });
+        // Liquibase keeps its state in inheritable thread locals.
+        new Thread(null, task, "instance", 0, false).start();
+        await().atMost(Duration.ofMinutes(1)).until(() -> task.isDone()
+                || !shop.query("SELECT pid FROM pg_stat_activity WHERE usename = current_user AND " + session).isEmpty());
+        return task;
+    }
+
+    private static void assertCurrent(Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            assertThat(Schema.differences(connection, TableNames.DEFAULT)).isEmpty();
+        }
+    }
+}

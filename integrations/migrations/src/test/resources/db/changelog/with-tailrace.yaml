@@ -1,0 +1,3 @@
+databaseChangeLog:
+  - include: {file: io/tailrace/migrations/changelog.xml}
+  - include: {file: db/changelog/orders.yaml}

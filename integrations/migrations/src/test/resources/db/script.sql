@@ -1,0 +1,1 @@
+INSERT INTO tailrace.outbox (event_name) VALUES ('shop.scripted');
