@@ -15,6 +15,8 @@ import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.config.InvalidConfigException;
@@ -24,7 +26,10 @@ import io.tailrace.runtime.parts.ConfigReloader;
 import io.tailrace.runtime.parts.PartLibraries;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.runtime.parts.RunningParts;
+import io.tailrace.schema.SchemaUpdate;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -44,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * Runs an executor, and optionally the engine and the router, inside an application. It keeps the JVM alive until it is
  * closed, opens no port, handles no signal and never ends the JVM. Thread-safe.
  *
- * <p>A start throws {@link InvalidConfigException} or {@link StartRefused} if an operator must act. It does not migrate the database.
+ * <p>A start throws {@link InvalidConfigException} or {@link StartRefused} if an operator must act. Only {@link Builder#migrate} changes the schema.
  */
 public final class Tailrace implements AutoCloseable {
 
@@ -232,6 +237,24 @@ public final class Tailrace implements AutoCloseable {
                 collect.accept(() -> ExecutorChecks.of(DeclaredSettings.apply(config, handlers), handlers, clock).forEach(collect));
             }
             return problems.stream().distinct().toList();
+        }
+
+        /**
+         * Installs or upgrades the schema of each source now, as the configured user.
+         *
+         * @throws StartRefused if a database cannot be reached or migrated
+         */
+        public Builder migrate() {
+            for (TailraceConfig single : config.eachSource()) {
+                try (Connection connection =
+                        Sessions.of(single.source(), SessionPurpose.SCHEMA).open()) {
+                    SchemaUpdate.of(single).run(connection);
+                } catch (SQLException e) {
+                    throw new StartRefused("source %s cannot be migrated: %s"
+                            .formatted(single.source().name(), e.getMessage()));
+                }
+            }
+            return this;
         }
 
         Builder clock(Clock testClock) {

@@ -55,7 +55,7 @@ class EmbeddingTest {
                     handled.add(number);
                     return Result.success();
                 })));
-        migrate(stack, builder.config());
+        builder.migrate();
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             for (int round : List.of(1, 2)) {
@@ -119,7 +119,7 @@ class EmbeddingTest {
         MeterRegistry registry = new SimpleMeterRegistry();
         assertThatThrownBy(Tailrace.builder(properties).meterRegistry(registry)::start)
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("db migrate");
+                .hasMessageContainingAll("db migrate", "tailrace.migrate", "migrate()", "Flyway");
         assertThat(registry.getMeters()).isEmpty();
         properties.put("executor.worker", 1);
         assertThatThrownBy(() -> Tailrace.builder(properties))
