@@ -36,6 +36,8 @@ import org.springframework.modulith.events.ExternalizationMode;
 import org.springframework.modulith.events.Externalized;
 import org.springframework.modulith.events.config.EventPublicationAutoConfiguration;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @RealParts
@@ -102,6 +104,27 @@ class OutboxListenerTest {
                     assertThat(rows(context, "event_name, ordering_key"))
                             .containsExactly("orders.order-completed o-1", "orders.order-shipped");
                 });
+    }
+
+    @Test
+    void refusesEventsAfterTheCommit(Stack stack) throws Exception {
+        withDatabase(stack).run(context -> {
+            var callbacks = new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    context.publishEvent(new OrderCompleted("before"));
+                }
+
+                @Override
+                public void afterCommit() {
+                    context.publishEvent(new OrderCompleted("after"));
+                }
+            };
+            assertThatThrownBy(() -> transaction(context)
+                            .executeWithoutResult(status -> TransactionSynchronizationManager.registerSynchronization(callbacks)))
+                    .hasMessageContaining("already ended");
+            assertThat(rows(context, "ordering_key")).containsExactly("before");
+        });
     }
 
     @ParameterizedTest

@@ -1,0 +1,276 @@
+package io.tailrace.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tailrace.client.TailraceClient;
+import io.tailrace.client.TailraceEvent;
+import io.tailrace.spring.kafka.TailraceKafkaAutoConfiguration;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import tools.jackson.databind.json.JsonMapper;
+import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
+import javax.sql.DataSource;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.kafka.annotation.KafkaHandler;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.config.ContainerPostProcessor;
+import org.springframework.kafka.config.KafkaListenerContainerFactory;
+import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.transaction.PlatformTransactionManager;
+
+@RealParts
+class KafkaListenersTest {
+    private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final String FACTORY = "tailraceListeners";
+
+    private final Logger logger = Logger.getLogger("io.tailrace.spring.kafka.ListenerLog");
+    private final List<String> log = new CopyOnWriteArrayList<>();
+    private String topic;
+
+    sealed interface Sale {}
+
+    @TailraceEvent("sales.placed")
+    record Placed(int order) implements Sale {}
+
+    @TailraceEvent(value = "sales.placed", version = 2)
+    record PlacedV2(int order) implements Sale {}
+
+    @TailraceEvent("sales.paid")
+    record Paid(int order) {}
+
+    static class Recording {
+        final List<Object> seen = new CopyOnWriteArrayList<>();
+    }
+
+    @KafkaListener(topics = "${topic}", groupId = "${topic}.typed", containerFactory = FACTORY)
+    static class Typed extends Recording {
+        @KafkaHandler
+        void sold(Sale sale) { seen.add(sale); }
+
+        @KafkaHandler
+        void paid(Paid paid) { seen.add(paid); }
+    }
+
+    @KafkaListener(topics = "${topic}", groupId = "${topic}.default", containerFactory = FACTORY, containerPostProcessor = "recover")
+    static class WithDefault extends Recording {
+        @KafkaHandler
+        void paid(Paid paid) { seen.add(paid); }
+
+        @KafkaHandler(isDefault = true)
+        void other(ConsumerRecord<String, byte[]> record) { seen.add("other " + record.offset()); }
+    }
+
+    static class Plain extends Recording {
+        @KafkaListener(topics = "${topic}", groupId = "${topic}.plain", properties = "auto.offset.reset=earliest")
+        void any(ConsumerRecord<String, String> record) { seen.add(String.valueOf(record.value())); }
+    }
+
+    record Counting(TailraceTemplate tailrace, DataSource source, AtomicInteger runs) {
+        @KafkaListener(topics = "${topic}", groupId = "${topic}.once", containerFactory = FACTORY)
+        void paid(Paid paid, @Header("ce_id") UUID id) {
+            tailrace.once("statistics", id, () -> {
+                new JdbcTemplate(source).update("INSERT INTO effect VALUES (?)", paid.order() + " " + TENANT.get());
+                if (runs.incrementAndGet() == 1) {
+                    throw new ClassCastException("which Spring's own error handler would not retry");
+                }
+            });
+        }
+    }
+
+    static class Untyped {
+        @KafkaListener(topics = "${topic}", containerFactory = FACTORY)
+        void any(String text) {}
+    }
+
+    static class Uncommitted {
+        @KafkaListener(topics = "${topic}", containerFactory = FACTORY, properties = "isolation.level=read_uncommitted")
+        void paid(Paid paid) {}
+    }
+
+    @KafkaListener(topics = "${topic}", containerFactory = FACTORY)
+    static class Ambiguous extends Typed {
+        @KafkaHandler
+        void placed(Placed placed) {}
+    }
+
+    @BeforeEach
+    void open(Stack stack) {
+        topic = stack.createTopic("events.sales", 1);
+        logger.setFilter(line -> log.add(line.getMessage()));
+    }
+
+    @AfterEach
+    void close() {
+        logger.setFilter(null);
+    }
+
+    @Test
+    void readsCommittedEventsByNameAndVersionAndReportsTheRest(Stack stack) {
+        try (var producer = producer(stack, Map.of("transactional.id", topic))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            send(producer, order(0), "ce_type=sales.paid");
+            producer.abortTransaction();
+            producer.beginTransaction();
+            send(producer, order(1), "ce_type=sales.placed", "__TypeId__=" + Paid.class.getName(), "id=x", "contentType=?");
+            send(producer, order(2), "ce_type=sales.placed.v2");
+            send(producer, order(3), "ce_type=sales.placed", "ce_eventversion=2");
+            send(producer, order(4), "ce_type=sales.shipped");
+            send(producer, order(4), "ce_type=sales.shipped");
+            send(producer, order(5), "ce_type=sales.placed.v3");
+            send(producer, order(5), "ce_type=sales.placed", "ce_eventversion=x");
+            send(producer, "{\"order\": \"secret\"}", "ce_type=sales.paid");
+            send(producer, null, "ce_type=sales.paid");
+            send(producer, order(6));
+            send(producer, order(7), "ce_type=sales.paid");
+            producer.commitTransaction();
+        }
+        application(stack)
+                .withBean(ObjectMapper.class, ObjectMapper::new)
+                .withUserConfiguration(Typed.class, Plain.class)
+                .withPropertyValues("spring.kafka.listener.ack-mode=manual")
+                .run(context -> {
+                    awaitCommit(stack, "typed", 13);
+                    assertThat(context.getBean(Typed.class).seen)
+                            .containsExactly(new Placed(1), new PlacedV2(2), new PlacedV2(3), new Paid(7));
+                    assertThat(log).hasSize(6);
+                    assertThat(String.join("\n", log))
+                            .containsSubsequence(
+                                    "no method for sales.shipped", "version = 3", "ce_eventversion is invalid",
+                                    "offset=9, because its payload cannot be read", "no payload", "no event name")
+                            .doesNotContain("secret");
+                    await().atMost(PATIENCE)
+                            .untilAsserted(() -> assertThat(context.getBean(Plain.class).seen).hasSize(12).startsWith(order(0)));
+                    assertThat(context.getBean(KafkaListenerContainerFactory.class)).isSameAs(context.getBean("kafkaListenerContainerFactory"));
+                });
+    }
+
+    @Test
+    void defaultMethodAndOwnErrorHandlerTakeTheRest(Stack stack) {
+        try (var producer = producer(stack, Map.of())) {
+            send(producer, order(1), "ce_type=sales.shipped");
+            send(producer, null);
+            send(producer, "{", "ce_type=sales.paid");
+            send(producer, order(2), "ce_type=sales.paid");
+        }
+        var listener = new WithDefault();
+        ContainerPostProcessor<String, byte[], AbstractMessageListenerContainer<String, byte[]>> recover = container ->
+                container.setCommonErrorHandler(new DefaultErrorHandler((record, failure) -> listener.seen.add("failed " + record.offset())));
+        application(stack)
+                .withBean(JsonMapper.class, JsonMapper::new)
+                .withBean("recover", Object.class, () -> recover)
+                .withBean(WithDefault.class, () -> listener)
+                .run(context -> awaitCommit(stack, "default", 4));
+        assertThat(listener.seen).containsExactly("other 0", "other 1", "failed 2", new Paid(2));
+    }
+
+    @Test
+    void handlesOnceForItsTenantDespiteFailuresAndARival(Stack stack) throws SQLException {
+        TailraceTemplateTest.migrate(stack);
+        stack.execute("CREATE TABLE effect (what text)");
+        UUID id = UUID.randomUUID();
+        try (var producer = producer(stack, Map.of())) {
+            send(producer, order(1), "ce_type=sales.paid", "ce_id=" + id, "ce_tenantid=north");
+            send(producer, order(1), "ce_type=sales.paid", "ce_id=" + id, "ce_tenantid=north");
+            send(producer, order(2), "ce_type=sales.paid", "ce_id=" + UUID.randomUUID());
+            send(producer, order(3), "ce_type=sales.shipped");
+        }
+        DataSource source = JpaTransactionsTest.dataSource(stack);
+        try (var rival = stack.connect()) {
+            rival.setAutoCommit(false);
+            TailraceClient.create().inbox().once(rival, "statistics", id, () -> {});
+            application(stack)
+                    .withConfiguration(AutoConfigurations.of(TailraceAutoConfiguration.class))
+                    .withBean(ObjectMapper.class, ObjectMapper::new)
+                    .withBean(DataSource.class, () -> source)
+                    .withBean(PlatformTransactionManager.class, () -> new DataSourceTransactionManager(source))
+                    .withBean(TenantHolder.class, () -> TenantHolder.of(TENANT))
+                    .withBean(AtomicInteger.class, AtomicInteger::new)
+                    .withBean(Counting.class)
+                    .run(context -> {
+                        assertThat(context).hasNotFailed();
+                        await().atMost(PATIENCE).until(() -> !log.isEmpty());
+                        assertThat(log.get(0)).contains("offset=0 and will try again");
+                        rival.rollback();
+                        awaitCommit(stack, "once", 4);
+                    });
+        }
+        assertThat(new JdbcTemplate(source).queryForList("SELECT what FROM effect", String.class))
+                .containsExactlyInAnyOrder("1 north", "2 null");
+    }
+
+    @Test
+    void refusesListenersThatCannotWork(Stack stack) {
+        application(stack).withBean(Typed.class)
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("JSON starter"));
+        Map<Class<?>, String> refusals = Map.of(
+                Untyped.class, "Untyped.any would never be called",
+                Uncommitted.class, "needs isolation.level=read_committed",
+                Ambiguous.class, "takes version 1 of sales.placed");
+        refusals.forEach((listener, message) -> application(stack)
+                .withBean(ObjectMapper.class, ObjectMapper::new)
+                .withBean(listener)
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining(message)));
+    }
+
+    private ApplicationContextRunner application(Stack stack) {
+        return new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(KafkaAutoConfiguration.class, TailraceKafkaAutoConfiguration.class))
+                .withPropertyValues(
+                        "topic=" + topic,
+                        "spring.kafka.bootstrap-servers=" + stack.bootstrapServers(),
+                        "spring.kafka.consumer.fetch-max-wait=20ms");
+    }
+
+    private void awaitCommit(Stack stack, String group, long offset) {
+        try (var admin = stack.admin()) {
+            await().atMost(PATIENCE).until(() -> admin.listConsumerGroupOffsets(topic + "." + group)
+                    .partitionsToOffsetAndMetadata().get().values().stream().anyMatch(committed -> committed.offset() >= offset));
+        }
+    }
+
+    private static KafkaProducer<String, String> producer(Stack stack, Map<String, String> more) {
+        Map<String, Object> settings = new HashMap<>(more);
+        settings.put("bootstrap.servers", stack.bootstrapServers());
+        return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    }
+
+    private void send(KafkaProducer<String, String> producer, @Nullable String payload, String... headers) {
+        var record = new ProducerRecord<String, String>(topic, "order", payload);
+        for (String header : headers) {
+            String[] parts = header.split("=", 2);
+            record.headers().add(parts[0], parts[1].getBytes(UTF_8));
+        }
+        assertThat(producer.send(record)).succeedsWithin(PATIENCE);
+    }
+
+    private static String order(int number) {
+        return "{\"order\": " + number + "}";
+    }
+}
