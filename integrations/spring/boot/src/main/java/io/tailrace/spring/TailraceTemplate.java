@@ -179,17 +179,8 @@ public class TailraceTemplate {
     }
 
     private <T> T write(ConnectionCallback<T> statement) {
-        Object holder = TransactionSynchronizationManager.getResource(dataSource);
-        if (!TransactionSynchronizationManager.isActualTransactionActive() || holder == null) {
-            throw new IllegalTransactionStateException("No transaction is active on Tailrace's DataSource. "
-                    + "Call from a @Transactional method whose transaction manager uses that DataSource.");
-        }
         OrmCallback callback = OrmCallback.current();
-        if (!TransactionSynchronizationManager.isSynchronizationActive() || TransactionEnds.hasEnded(holder, callback)) {
-            throw new IllegalTransactionStateException(
-                    "The transaction has already ended, so the row would not be committed. "
-                            + "Use @EventListener, the phase BEFORE_COMMIT or a REQUIRES_NEW transaction.");
-        }
+        requireOpenTransaction(callback);
         mandatory.executeWithoutResult(status -> {
             // An ORM's buffered writes take their row locks before the insert. A callback's row cannot wait for that,
             // because nothing runs between the commit's flush and the commit.
@@ -198,5 +189,18 @@ public class TailraceTemplate {
             }
         });
         return Objects.requireNonNull(jdbc.execute(statement));
+    }
+
+    private void requireOpenTransaction(OrmCallback callback) {
+        Object holder = TransactionSynchronizationManager.getResource(dataSource);
+        if (holder != null && (TransactionEnds.hasEnded(holder, callback) || !TransactionSynchronizationManager.isSynchronizationActive())) {
+            throw new IllegalTransactionStateException(
+                    "The transaction has already ended, so the row would not be committed. "
+                            + "Use @EventListener, the phase BEFORE_COMMIT or a REQUIRES_NEW transaction.");
+        }
+        if (holder == null || !TransactionSynchronizationManager.isActualTransactionActive()) {
+            throw new IllegalTransactionStateException("No transaction is active on Tailrace's DataSource. "
+                    + "Call from a @Transactional method whose transaction manager uses that DataSource.");
+        }
     }
 }
