@@ -40,7 +40,7 @@ final class SpringKeys {
             key("tracing.enabled", Kind.BOOLEAN, "true", "Whether writes and runs are reported as observations."),
             key("dev.enabled", Kind.BOOLEAN, "true", "Whether the development dependency starts local servers."),
             key("dev.data", Kind.TEXT, null, "The directory in which the local servers keep their data."),
-            key("test.database", Kind.TEXT, null, "Which database the tests use."));
+            new KeyDefinition("test.database", Kind.CHOICE, List.of("temporary", "configured"), "temporary", "Whether the test starter gives tests a temporary database, or leaves the configured servers in place."));
 
     private SpringKeys() {}
 

@@ -10,13 +10,16 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.test.context.TestPropertySource;
 
 /**
- * Adds Tailrace to a transactional test, such as a {@code @DataJpaTest}, and starts no parts. The database must be migrated.
+ * Adds Tailrace to a transactional test, such as a {@code @DataJpaTest}, and starts no parts. The database must be migrated,
+ * unless {@code tailrace-spring-boot-starter-test} supplies it.
  *
- * <p>A {@link io.tailrace.testing.TailraceTesting} bean runs the command handlers in the test's transaction. Its clock is the
+ * <p>A {@link io.tailrace.testing.TailraceTesting} bean runs the handlers in the test's transaction. Its clock is the
  * primary {@link java.time.Clock} bean, and is reset after each test. Tests that share a context must not run in parallel.
  *
  * <p>Each run detaches the test's JPA entities. Commit callbacks do not run. JPA cannot remove a rollback-only mark, so only
  * the first handler of a test that sets it fails for that reason.
+ *
+ * <p>In a test without a transaction, each run commits its own, which begins for the row's tenant.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

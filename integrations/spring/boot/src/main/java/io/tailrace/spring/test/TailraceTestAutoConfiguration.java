@@ -1,5 +1,10 @@
 package io.tailrace.spring.test;
 
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.context.annotation.Import;
+import io.tailrace.spring.settings.SpringSettings;
+import io.tailrace.spring.TailraceDatabase;
+import io.tailrace.spring.TenantHolder;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
@@ -25,29 +30,27 @@ import org.springframework.core.annotation.Order;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /**
- * Provides the beans with which Spring tests under {@link AutoConfigureTailrace} inspect events and run commands
+ * Provides the beans with which Spring tests under {@link AutoConfigureTailrace} inspect events and run handlers
  * without Kafka.
  */
 @AutoConfiguration
+@Import(OfflineConfiguration.class)
 class TailraceTestAutoConfiguration {
+    @Bean(TestBoundaries.SESSION_BEAN)
+    TestSession tailraceTestSession(TailraceDatabase database, ObjectProvider<TenantHolder> tenants, ObjectProvider<TailraceTesting> testing) {
+        return new TestSession(database, tenants.getIfAvailable(), () -> testing.getObject().reset());
+    }
+
     @Bean
-    TailraceTesting tailraceTesting(
-            DataSource dataSource,
-            PlatformTransactionManager manager,
-            Handlers handlers,
-            OriginProvider origin,
-            ObjectProvider<TailraceConfig> config,
-            ObjectProvider<TailraceTesting> self) {
-        var session =
-                new TestSession(dataSource, manager, () -> self.getObject().reset());
-        var builder = TailraceTesting.builder(session.connection())
+    TailraceTesting tailraceTesting(TestSession session, Handlers handlers, OriginProvider origin,
+            ObjectProvider<TailraceConfig> config, ConfigurableEnvironment environment) {
+        return TailraceTesting.builder(session.connection())
                 .session(session)
+                .transactions(session)
                 .handlers(handlers)
-                .origin(origin);
-        config.ifAvailable(given -> builder.tables(given.sources().get(0).tables())
-                .executor(given.executor())
-                .schedules(given.schedules()));
-        return builder.build();
+                .origin(origin)
+                .config(config.getIfAvailable(() -> new SpringSettings(environment).forClient()))
+                .build();
     }
 
     /** Looks the test clock up on use, because handlers may depend on the clock. */
@@ -73,41 +76,4 @@ class TailraceTestAutoConfiguration {
         }
     }
 
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(ConfigCustomizer.class)
-    static class RuntimeConfiguration {
-        /** No part connects, so the file's connections and their secrets are not needed. Only table rows can be inspected. */
-        @Bean
-        @Order(Ordered.HIGHEST_PRECEDENCE)
-        ConfigCustomizer tailraceTestSettings() {
-            return root -> {
-                Object given = root.remove("sources") instanceof List<?> list && !list.isEmpty()
-                        ? list.get(0)
-                        : root.get("source");
-                Map<String, Object> source = new HashMap<>(Map.of("database", "unused", "user", "unused"));
-                if (given instanceof Map<?, ?> keys && keys.get("tables") instanceof Map<?, ?> tables) {
-                    source.put("tables", tables);
-                }
-                root.put("source", source);
-                root.put("kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
-                root.remove("outbox");
-                if (root.get("schedules") instanceof Map<?, ?> schedules) {
-                    root.put("schedules", withoutSources(schedules));
-                }
-            };
-        }
-
-        /** The test's database replaces the sources that schedules name. */
-        private static Map<Object, Object> withoutSources(Map<?, ?> schedules) {
-            Map<Object, Object> all = new LinkedHashMap<>(schedules);
-            schedules.forEach((name, schedule) -> {
-                if (schedule instanceof Map<?, ?> keys) {
-                    Map<Object, Object> kept = new LinkedHashMap<>(keys);
-                    kept.remove("source");
-                    all.put(name, kept);
-                }
-            });
-            return all;
-        }
-    }
 }

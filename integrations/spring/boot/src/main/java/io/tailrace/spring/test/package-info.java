@@ -1,4 +1,4 @@
-/** Runs handlers in Spring's test transaction. Needs the dependency {@code io.tailrace:testing}. */
+/** Runs handlers in Spring's test transaction. Needs the test starter or {@code io.tailrace:testing}. */
 @NullMarked
 package io.tailrace.spring.test;
 
