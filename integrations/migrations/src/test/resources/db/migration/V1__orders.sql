@@ -1,2 +1,2 @@
 CREATE TABLE orders (id bigint);
-INSERT INTO ${home}.outbox (event_name) VALUES ('shop.migrated');
+INSERT INTO ${outbox_schema}.outbox (event_name) VALUES ('shop.migrated');

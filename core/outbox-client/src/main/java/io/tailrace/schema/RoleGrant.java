@@ -39,7 +39,7 @@ record RoleGrant(String role, Kind kind) {
             return sql;
         }
         String functions = SchemaShape.expected(scope).functions().stream()
-                .map(signature -> "${schema}." + signature.replace("<schema>.internal_command", "${command}"))
+                .map(signature -> "${schema}." + signature.replace("<schema>.internal_command", "${command}").replace("<schema>", "${schema}"))
                 .collect(Collectors.joining(", "));
         return sql + template.withRole(role).with("functions", template.fill(functions)).fillResource("grants_executor.sql");
     }

@@ -107,7 +107,7 @@ class MigrationToolsTest {
     @EnumSource
     void sharesTheApplicationsSchema(Way way, Stack stack) throws Exception {
         Shop shop = new Shop(stack);
-        shop.settings.putAll(Map.of("home", "public", "tailrace_schema", "public"));
+        shop.settings.putAll(Map.of("outbox_schema", "public", "tailrace_schema", "public"));
         shop.migrate(way);
         assertThat(shop.captured()).containsExactly("shop.migrated");
     }

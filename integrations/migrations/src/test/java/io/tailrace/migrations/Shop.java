@@ -63,7 +63,7 @@ final class Shop {
                 "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s'".formatted(owner, PASSWORD),
                 "CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(app, PASSWORD),
                 "ALTER DATABASE %s OWNER TO %s".formatted(stack.database(), owner));
-        settings.putAll(Map.of("home", "tailrace", "tailrace_namespace", stack.namespace(), "tailrace_grant_to", app));
+        settings.putAll(Map.of("outbox_schema", "tailrace", "tailrace_namespace", stack.namespace(), "tailrace_grant_to", app));
     }
 
     void migrate(Way way) throws Exception {
@@ -98,7 +98,7 @@ final class Shop {
                 .properties(
                         "tailrace.migrate=true",
                         "tailrace.namespace=" + stack.namespace(),
-                        "tailrace.source.tables.schema=" + settings.get("home"),
+                        "tailrace.source.tables.schema=" + settings.get("outbox_schema"),
                         "spring.main.banner-mode=off",
                         "spring.datasource.url=" + url(),
                         "spring.datasource.username=" + app,
@@ -108,12 +108,12 @@ final class Shop {
                         "spring.flyway.enabled=false",
                         "spring.flyway.user=" + owner,
                         "spring.flyway.password=" + PASSWORD,
-                        "spring.flyway.placeholders.home=" + settings.get("home"),
+                        "spring.flyway.placeholders.outbox_schema=" + settings.get("outbox_schema"),
                         "spring.liquibase.enabled=false",
                         "spring.liquibase.user=" + owner,
                         "spring.liquibase.password=" + PASSWORD,
                         "spring.liquibase.change-log=db/changelog/orders.yaml",
-                        "spring.liquibase.parameters.home=" + settings.get("home"))
+                        "spring.liquibase.parameters.outbox_schema=" + settings.get("outbox_schema"))
                 .properties(properties)
                 .run();
         context.getBean(TailraceTemplate.class);
