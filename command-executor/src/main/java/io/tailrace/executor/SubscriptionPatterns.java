@@ -3,6 +3,7 @@ package io.tailrace.executor;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.broker.topic.PatternHistory;
+import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -66,12 +67,18 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
     /** Null until it is read. Guarded by this. */
     private @Nullable Map<String, PatternHistory.Start> starts;
 
+    private final SubscriptionConfig subscription;
+    private final RecordedSubscriptions recorded;
+    private boolean isRecorded;
+
     private volatile Role current = Role.READ;
 
     SubscriptionPatterns(TailraceConfig config, SubscriptionConfig subscription, Clock clock) {
         this.history = new PatternHistory(config, subscription.name());
         this.retention = config.retention();
         this.clock = clock;
+        this.subscription = subscription;
+        this.recorded = new RecordedSubscriptions(config);
         this.operations =
                 new OperationsTopic(config.kafka(), config.topicNames().operations());
         this.group = config.namespace()
@@ -177,6 +184,11 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
 
     void compareWithMembers(Admin admin) {
         Role next = findRole(admin);
+        // The widest running member has the last word, because it reads the events.
+        if (next != Role.YIELD && (!isRecorded || next != current)) {
+            record();
+            isRecorded = true;
+        }
         if (next != current) {
             LOG.info(
                     "The event patterns of this subscription's other executors have changed,"
@@ -185,6 +197,21 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
                     next);
             current = next;
         }
+    }
+
+    private void record() {
+        List<String> dropped = Optional.ofNullable(recorded.read().get(subscription.name())).stream()
+                .flatMap(before -> before.events().stream())
+                .filter(pattern -> !SubscribedTopics.coversAll(subscription.events(), List.of(pattern)))
+                .toList();
+        if (!dropped.isEmpty()) {
+            LOG.warn(
+                    "Subscription {} no longer takes {}, and skips those events even if they are still unread. If that is"
+                            + " not intended, restore their handlers and patterns, or give each service its own subscription",
+                    subscription.name(),
+                    dropped);
+        }
+        recorded.write(subscription);
     }
 
     @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.

@@ -5,6 +5,7 @@ import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.Discovery;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.config.InvalidConfigException;
 import java.nio.file.Files;
@@ -114,6 +115,11 @@ public class ConfigOption {
         return config;
     }
 
+    /** Like {@link #readAndProbe}, and adds the subscriptions that only applications declare. */
+    public final TailraceConfig readAndDiscover(ServerProbe... servers) {
+        return Discovery.RECORDED.tryToComplete(readAndProbe(servers));
+    }
+
     /**
      * Reads the configuration for a verb that reports what it can while a server is down. Kafka gets long timeouts if
      * it answers, and the readers' short ones if not.
@@ -121,7 +127,7 @@ public class ConfigOption {
     public final TailraceConfig readForPartialResults() {
         TailraceConfig config = read();
         return ServerProbe.KAFKA.probe(config).isEmpty()
-                ? config.with(ClientSettings.withPatience(config.kafka()))
+                ? Discovery.RECORDED.tryToComplete(config.with(ClientSettings.withPatience(config.kafka())))
                 : config;
     }
 

@@ -30,7 +30,7 @@ final class DlqGroupsVerb extends Verb.WithOutput {
     @Override
     public Integer call() {
         DeadLetterFilter requested = selection.selection();
-        TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
+        TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA);
         DeadLetterFilter selected = requested.withSources(config.sourceFilter(loadedConfig));
         DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
         List<OutputRow> rows = selection.channels(loadedConfig).stream()

@@ -52,7 +52,7 @@ final class DlqListVerb extends Verb.WithOutput {
         if (after != null && !selection.isSingleChannel()) {
             throw new UsageError("--after requires a single channel: select one with --channel");
         }
-        TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
+        TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA);
         List<String> channels = selection.channels(loadedConfig);
         var selected = requested.withSources(config.sourceFilter(loadedConfig));
         DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);

@@ -54,7 +54,7 @@ final class DlqReplaysVerb extends Verb.WithOutput {
         if (stop != null && resume != null) {
             throw new UsageError("give either --stop or --continue");
         }
-        try (ReplayJobs jobs = open(config.readAndProbe(ServerProbe.KAFKA))) {
+        try (ReplayJobs jobs = open(config.readAndDiscover(ServerProbe.KAFKA))) {
             if (resume != null) {
                 return report(List.of(follow(jobs, jobs.resume(resume, operator.by), output)), output);
             }

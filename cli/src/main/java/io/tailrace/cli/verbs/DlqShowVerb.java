@@ -60,7 +60,7 @@ final class DlqShowVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
-        TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
+        TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA);
         DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
         List<DeadLetter> found = new ArrayList<>();
         for (String channel : loadedConfig.channels()) {

@@ -87,8 +87,8 @@ public final class DlqVerbs extends Verb.Group {
                         "select dead letters with --id, --reason, --name, --key, --error, --text, --since, --until or --limit, or use --all");
             }
             TailraceConfig loadedConfig = selection.mayIncludeCommands()
-                    ? config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES)
-                    : config.readAndProbe(ServerProbe.KAFKA);
+                    ? config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES)
+                    : config.readAndDiscover(ServerProbe.KAFKA);
             List<String> channels = selection.channels(loadedConfig);
             DeadLetterFilter selected = requested.withSources(config.sourceFilter(loadedConfig));
             DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
@@ -130,7 +130,7 @@ public final class DlqVerbs extends Verb.Group {
         public Integer call() {
             requireSelection();
             // Skipping an event needs only Kafka. Other channels connect to their database on demand.
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
+            TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA);
             return applyToSelected(loadedConfig, "no dead letters to skip", new DeadLetterAdmin(loadedConfig)::skip);
         }
     }
@@ -152,7 +152,7 @@ public final class DlqVerbs extends Verb.Group {
         @Override
         public Integer call() {
             requireSelection();
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES);
             return applyToSelected(
                     loadedConfig, "no dead letters to discard", new DeadLetterAdmin(loadedConfig)::discard);
         }

@@ -8,6 +8,7 @@ import io.tailrace.contract.config.IneffectiveSettings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.operations.Discovery;
 import io.tailrace.operations.command.PauseAdmin;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +86,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.POSTGRES);
             List<OutputRow> rows = new ArrayList<>();
             for (String subscription : loadedConfig.subscriptionNames()) {
                 PauseAdmin pauses = PauseAdmin.ofEvents(loadedConfig.source(), subscription);
@@ -154,6 +155,9 @@ final class PauseVerbs {
         /** @throws UsageError if the subscription is not configured */
         PauseAdmin pauses(TailraceConfig loadedConfig) {
             List<String> known = loadedConfig.subscriptionNames();
+            if (!known.contains(name)) {
+                known = Discovery.RECORDED.tryToComplete(loadedConfig).subscriptionNames();
+            }
             if (!known.contains(name)) {
                 throw new UsageError("there is no subscription '%s' (%s)"
                         .formatted(name, known.isEmpty() ? "the configuration has none" : String.join(", ", known)));

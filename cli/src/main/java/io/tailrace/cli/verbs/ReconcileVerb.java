@@ -71,7 +71,7 @@ public final class ReconcileVerb extends Verb.OnOneSource {
         if (!until.equals(Instant.MAX) && (subscription == null || since == null || !since.isBefore(until))) {
             throw new UsageError("--until needs --subscription and an earlier --since");
         }
-        TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+        TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES);
         Optional<SubscriptionConfig> only = Optional.ofNullable(subscription).map(name -> find(name, loadedConfig));
         List<Reconciliation.Counts> counts;
         try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {

@@ -11,6 +11,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.operations.Discovery;
 import io.tailrace.operations.status.StatusCollector;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -19,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
@@ -42,13 +44,15 @@ public final class StatusVerb extends Verb.WithOutput {
     @Override
     public Integer call() {
 
-        TailraceConfig loadedConfig = config.read();
+        TailraceConfig file = config.read();
+        Optional<String> kafkaProblem = config.probe(ServerProbe.KAFKA, file);
+        TailraceConfig loadedConfig = kafkaProblem.isEmpty() ? Discovery.RECORDED.tryToComplete(file) : file;
 
         StatusCollector.StatusReport report = new StatusCollector(
                         loadedConfig.with(ClientSettings.withPatience(loadedConfig.kafka())), Clock.systemUTC())
                 .collect(
                         perSource -> config.probe(ServerProbe.POSTGRES, perSource),
-                        config.probe(ServerProbe.KAFKA, loadedConfig));
+                        kafkaProblem);
         Map<String, EngineCheckResult> engines = checkEngines(loadedConfig, report);
         boolean refused =
                 engines.values().stream().anyMatch(engine -> !engine.refusals().isEmpty());

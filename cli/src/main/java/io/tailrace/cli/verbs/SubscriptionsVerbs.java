@@ -129,7 +129,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
             if (round < 1) {
                 throw new UsageError("--round must be 1 or more");
             }
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES);
             Map<Outcome, Long> counts;
             try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
                 counts = new SubscriptionRerun(loadedConfig, name).run(window, round, dryRun);

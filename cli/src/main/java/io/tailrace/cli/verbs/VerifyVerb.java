@@ -11,6 +11,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.operations.Discovery;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.EventResender;
 import io.tailrace.operations.verify.Finding;
@@ -143,7 +144,7 @@ public final class VerifyVerb extends Verb.WithOutput {
     /** Exit code 1 must mean that a row is wrong, so a server that does not answer is a refusal here. */
     private TailraceConfig readConfig() {
         try {
-            return config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            return Discovery.RUNNING.tryToComplete(config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES));
         } catch (VerbFailedException e) {
             throw new StartRefused(String.valueOf(e.getMessage()));
         }

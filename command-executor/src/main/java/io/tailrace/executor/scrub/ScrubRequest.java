@@ -1,14 +1,17 @@
 package io.tailrace.executor.scrub;
 
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.ScrubTable.RowReference;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -19,6 +22,7 @@ import org.apache.kafka.common.TopicPartition;
  *
  * @param timestampMillis the record's timestamp, in epoch milliseconds
  * @param xid a transaction that may not be visible yet; empty if it is known to have ended
+ * @param version of a delivered event; routers up to release 0.2.0 send none
  */
 record ScrubRequest(
         TopicPartition partition,
@@ -27,7 +31,8 @@ record ScrubRequest(
         boolean isCommand,
         RowReference row,
         SecretPaths paths,
-        OptionalLong xid) {
+        OptionalLong xid,
+        OptionalInt version) {
 
     /** Returns empty unless the record is a {@code done} record for a row of this source that has secrets. */
     static Optional<ScrubRequest> decode(ConsumerRecord<byte[], byte[]> record, String source, Secrets secrets) {
@@ -59,7 +64,21 @@ record ScrubRequest(
                 isCommand,
                 new RowReference(id, name, key),
                 paths,
-                headers.longValue(HeaderName.XID)));
+                headers.longValue(HeaderName.XID),
+                headers.intValue(HeaderName.CE_EVENTVERSION)));
+    }
+
+    /** The request for a discarded dead letter, which no subscription will see, has neither version nor xid. */
+    boolean isOfDeliveredEvent() {
+        return !isCommand && (version.isPresent() || xid.isPresent());
+    }
+
+    boolean isNeededBy(SubscriptionConfig subscription) {
+        return isOfDeliveredEvent()
+                && RowName.event(row.name())
+                        .name()
+                        .filter(name -> subscription.takes(name, name.version(version).orElse(1)))
+                        .isPresent();
     }
 
     @Override

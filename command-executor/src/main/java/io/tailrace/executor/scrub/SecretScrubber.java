@@ -7,6 +7,7 @@ import io.tailrace.broker.client.KafkaTimeouts;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.read.ConsumerPositions;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -171,7 +173,7 @@ public final class SecretScrubber implements AutoCloseable {
     @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     private void consume() throws SQLException {
         KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
-        try {
+        try (var recorded = new RecordedSubscriptions.Follower(config)) {
             consumer.subscribe(config.topicNames().doneNotes());
             List<ScrubRequest> deferred = new ArrayList<>();
             Map<TopicPartition, OffsetAndMetadata> committed = Map.of();
@@ -188,7 +190,7 @@ public final class SecretScrubber implements AutoCloseable {
                     retryNext(deferred);
                     lastRetryMillis = clock.millis();
                 }
-                deferred.addAll(rows.scrub(pool, requests(records)));
+                deferred.addAll(rows.scrub(pool, requests(records, recorded)));
                 Map<TopicPartition, OffsetAndMetadata> offsets = finishedOffsets(consumer, deferred);
                 if (!offsets.isEmpty() && !offsets.equals(committed)) {
                     consumer.commitSync(offsets);
@@ -215,10 +217,15 @@ public final class SecretScrubber implements AutoCloseable {
         deferred.addAll(failed);
     }
 
-    private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records) {
+    private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records, RecordedSubscriptions.Follower recorded) {
         List<ScrubRequest> requests = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : records) {
             ScrubRequest.decode(record, config.ceSource(), secrets).ifPresent(requests::add);
+        }
+        if (requests.stream().anyMatch(ScrubRequest::isOfDeliveredEvent)) {
+            // The router has left out only the events of the subscriptions in its own configuration.
+            Stream.concat(config.subscriptions().stream(), recorded.read().stream())
+                    .forEach(subscription -> requests.removeIf(request -> request.isNeededBy(subscription)));
         }
         requests.forEach(request -> markLagging(request.timestampMillis()));
         return requests;

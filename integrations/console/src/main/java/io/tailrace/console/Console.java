@@ -92,6 +92,7 @@ public final class Console implements AutoCloseable {
         if (file != null) {
             return file;
         }
+        backend.refreshConfig(request.parameter("channel"));
         CsrfToken token = CsrfToken.of(request);
         Response response;
         try {

@@ -30,6 +30,10 @@ public final class RouterMetrics {
 
     private static final String PREFIX = "tailrace.router.";
 
+    /** The name of each gauge of a router begins with one of these. */
+    public static final List<String> GAUGE_PREFIXES =
+            List.of(PREFIX, "tailrace.pending.", "tailrace.dead.", "tailrace.oldest.");
+
     /** Bucket bounds must be positive, so 0.5 is the bucket for zero attempts. */
     private static final double[] ATTEMPT_BUCKETS = {0.5, 1, 2, 3, 5, 10, 20};
 

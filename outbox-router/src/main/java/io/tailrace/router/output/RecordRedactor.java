@@ -12,6 +12,7 @@ import static io.tailrace.contract.header.HeaderName.XID;
 
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
@@ -81,7 +82,7 @@ public record RecordRedactor(
                         && !secrets.ofEvent(event.name()).isEmpty()
                         && !isSubscribed(event)
                         && !event.name().equals(VerbatimHeaders.EVENT_NAME)
-                ? Optional.of(scrubRequest(event, Topics.EVENTS, doneHeaders(event)))
+                ? Optional.of(scrubRequest(event, Topics.EVENTS, doneHeaders(event).put(HeaderName.CE_EVENTVERSION, versionOf(event))))
                 : Optional.empty();
     }
 
@@ -91,6 +92,14 @@ public record RecordRedactor(
                 ? Optional.of(scrubRequest(
                         control, Topics.COMMANDS, doneHeaders(control).put(TURN, control.revision())))
                 : Optional.empty();
+    }
+
+    /** The executor needs the version to match the subscriptions that this router does not know. */
+    private static int versionOf(DecodedRecord event) {
+        return RowName.event(event.name())
+                .name()
+                .map(name -> name.version(event.declaredVersion()).orElse(1))
+                .orElse(1);
     }
 
     private boolean isSubscribed(DecodedRecord event) {

@@ -147,13 +147,13 @@ final class ConfigKeys {
             12,
             "The number of partitions of the topics that carry rows. Routers and executors share their work"
                     + " by partition, so it limits how many of them can be busy. It cannot be changed later, because"
-                    + " keys would move and lose their order.");
+                    + " keys would move and lose their order. If it is not set, a namespace that exists keeps its count.");
     static final ConfigKey<Integer> REPLICATION = key(
             "topics.replication",
             ValueType.NUMBER.between(1, 32),
             3,
-            "How many brokers hold a copy of each new topic. Lower it only for a cluster with fewer brokers,"
-                    + " such as a single one in development.");
+            "How many brokers hold a copy of each new topic. Lower it only for a cluster with fewer brokers."
+                    + " If it is not set, a cluster of a single node gets 1.");
     static final ConfigKey<Integer> MIN_INSYNC_REPLICAS = key(
             "topics.min-insync-replicas",
             ValueType.NUMBER.between(1, 32),

@@ -120,7 +120,9 @@ public final class ConfigReader {
         return section.build(() -> new TopicsConfig(
                 section.get(ConfigKeys.PARTITIONS),
                 section.get(ConfigKeys.REPLICATION),
-                section.get(ConfigKeys.MIN_INSYNC_REPLICAS),
+                section.get(
+                        ConfigKeys.MIN_INSYNC_REPLICAS,
+                        Math.min(section.get(ConfigKeys.MIN_INSYNC_REPLICAS), section.get(ConfigKeys.REPLICATION))),
                 section.get(ConfigKeys.AUTO_CREATE),
                 Math.toIntExact(section.get(ConfigKeys.MAX_MESSAGE_BYTES)),
                 section.get(ConfigKeys.RAW_RETENTION)));

@@ -72,7 +72,11 @@ class SubscriptionConfigTest {
 
     @Test
     void reportsInvalidSubscriptions() {
-        assertThat(problems(minimalWith("subscriptions.billing.workers", 1)))
+        assertThat(read(minimalWith("subscriptions.billing.workers", 1)).incomplete())
+                .singleElement()
+                .asString()
+                .startsWith("subscriptions.billing.events: is missing");
+        assertThat(problems(minimalWith("subscriptions.billing.events", List.of())))
                 .containsExactly("subscriptions.billing.events: must be a non-empty list of strings");
         assertThat(problems(minimalWith("subscriptions.audit.events", List.of("a.b"))))
                 .singleElement()
@@ -83,7 +87,7 @@ class SubscriptionConfigTest {
                 .asString()
                 .contains("the version must be the last segment");
         assertThat(problems(minimalWith("subscriptions.billing.evnts", List.of("a.b"))))
-                .contains("subscriptions.billing.events: must be a non-empty list of strings");
+                .singleElement().asString().startsWith("subscriptions.billing.evnts: is not known");
         assertThat(problems(minimalWith(
                         "subscriptions.billing.events",
                         List.of("a.b"),

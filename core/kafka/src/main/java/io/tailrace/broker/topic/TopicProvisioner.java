@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,7 +30,10 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.TopicExistsException;
@@ -95,10 +99,16 @@ public final class TopicProvisioner {
                             .formatted(spec.name(), spec.createCommand(bootstrapServers)))
                     .toList());
         }
+        // Comes first, so that a refused start leaves no topic with the settings that were refused.
+        requireMatching(all, found);
         if (!missing.isEmpty()) {
+            requireCreatable(missing);
             create(missing);
-            found.putAll(awaitMetadata(missing));
+            requireMatching(missing, awaitMetadata(missing));
         }
+    }
+
+    private void requireMatching(List<TopicSpec> all, Map<String, TopicSpec.ActualTopic> found) {
         logUnreportedSettings(all, found);
         List<String> mismatches = all.stream()
                 .flatMap(spec -> Optional.ofNullable(found.get(spec.name())).stream()
@@ -189,6 +199,37 @@ public final class TopicProvisioner {
                 spec.replication());
     }
 
+    /** Kafka creates each topic of a request on its own, so a dry run must find those that it would refuse. */
+    private void requireCreatable(List<TopicSpec> missing) {
+        Map<String, KafkaFuture<Void>> results = admin.createTopics(
+                        missing.stream().map(TopicSpec::toNewTopic).toList(),
+                        new CreateTopicsOptions().validateOnly(true).retryOnQuotaViolation(false))
+                .values();
+        Set<String> refused = new LinkedHashSet<>();
+        for (TopicSpec spec : missing) {
+            try {
+                AdminCalls.await(Objects.requireNonNull(results.get(spec.name())));
+            } catch (AuthorizationException | InvalidReplicationFactorException | InvalidTopicException error) {
+                refused.add(creationRefusal(spec, error));
+            } catch (TimeoutException outage) {
+                throw outage;
+            } catch (ApiException other) {
+                LOG.debug("The creation of topic {} must deal with an objection", spec.name(), other);
+            }
+        }
+        if (!refused.isEmpty()) {
+            throw new StartRefused(List.copyOf(refused));
+        }
+    }
+
+    private String creationRefusal(TopicSpec spec, KafkaException error) {
+        return error instanceof InvalidReplicationFactorException
+                ? "topics.replication is %d, and topics cannot be created with it: %s Start more brokers, or lower that key"
+                        .formatted(spec.replication(), error.getMessage())
+                : "topic %s cannot be created: %s%s"
+                        .formatted(spec.name(), error.getMessage(), grantAdvice(error, "Create", spec.name()));
+    }
+
     private void create(List<TopicSpec> missing) {
         Map<String, KafkaFuture<Void>> results = new TopicCreator(admin, new CreateTopicsOptions())
                 .create(missing.stream().map(TopicSpec::toNewTopic).toList())
@@ -205,8 +246,7 @@ public final class TopicProvisioner {
                 if (!FailureKinds.needsOperator(error)) {
                     throw error;
                 }
-                refused.add("topic %s cannot be created: %s%s"
-                        .formatted(spec.name(), error.getMessage(), grantAdvice(error, "Create", spec.name())));
+                refused.add(creationRefusal(spec, error));
             }
         }
         if (!refused.isEmpty()) {

@@ -72,6 +72,7 @@ class TopicProvisionerTest {
                     .hasMessageContaining("retention.ms must be 1209600000 or more, is 3600000")
                     .hasMessageContaining("--add-config retention.ms=1209600000");
         }
+        assertThat(stack.topics()).containsExactly(catalog.rawEvents().name());
     }
 
     @Test
@@ -85,6 +86,20 @@ class TopicProvisionerTest {
                     .hasMessageContaining("cannot be created")
                     .hasMessageContaining(dotted);
         }
+    }
+
+    @Test
+    void createsNothingIfOneTopicNeedsMoreBrokers(Stack stack) {
+        TopicCatalog catalog = catalog(stack);
+        TopicCatalog replicated =
+                new TopicCatalog(catalog.topics(), new TopicsConfig(3, 3, 2, true, 1_048_576, Duration.ofDays(14)));
+        try (Admin admin = stack.admin()) {
+            assertThatThrownBy(() -> provisioner(admin, stack, true)
+                            .ensure(List.of(catalog.commands(), replicated.retry("billing"))))
+                    .isInstanceOf(StartRefused.class)
+                    .hasMessageStartingWith("topics.replication is 3");
+        }
+        assertThat(stack.topics()).isEmpty();
     }
 
     private static TopicCatalog catalog(Stack stack) {

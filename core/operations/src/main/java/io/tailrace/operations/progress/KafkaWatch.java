@@ -73,7 +73,12 @@ public final class KafkaWatch implements AutoCloseable {
     }
 
     public KafkaProgress progress() {
-        return call(admin -> KafkaProgress.read(config, admin, clock));
+        return progress(config);
+    }
+
+    /** @param current the same configuration with other subscriptions */
+    public KafkaProgress progress(TailraceConfig current) {
+        return call(admin -> KafkaProgress.read(current, admin, clock));
     }
 
     /**

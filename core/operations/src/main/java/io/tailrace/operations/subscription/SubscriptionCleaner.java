@@ -5,6 +5,7 @@ import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -116,6 +117,7 @@ public final class SubscriptionCleaner {
         if (found.deadLetters() > 0) {
             clearLetters(request);
         }
+        new RecordedSubscriptions(config).forget(name);
         return found;
     }
 

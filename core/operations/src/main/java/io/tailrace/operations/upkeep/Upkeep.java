@@ -13,6 +13,7 @@ import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.upkeep.UpkeepMetrics.Job;
 import java.sql.Connection;
@@ -22,6 +23,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,13 +58,15 @@ public final class Upkeep implements Part {
     private final UpkeepLock lock;
     private final UpkeepMetrics metrics;
     private final List<LostRowReconciler> reconcilers = new ArrayList<>();
-    private final RetentionJob retention;
+    private final TailraceConfig config;
+    private final InstantSource clock;
     private final BackgroundLoop jobLoop;
     private final StopSignal stop;
     private final VerifyJob verification;
     private final BackgroundLoop verifyLoop;
 
     // After the start, accessed only by the upkeep thread.
+    private final Map<String, LostRowReconciler> discovered = new HashMap<>();
     private final Map<Job, Deadline> due = new EnumMap<>(Job.class);
     private final Set<Job> failing = EnumSet.noneOf(Job.class);
 
@@ -88,7 +92,8 @@ public final class Upkeep implements Part {
         for (String subscription : config.subscriptionNames()) {
             reconcilers.add(new LostRowReconciler(config, subscription, rhythm.overdue(), metrics, clock));
         }
-        this.retention = new RetentionJob(config, metrics, clock);
+        this.config = config;
+        this.clock = clock;
         this.jobLoop = BackgroundLoop.paced(
                         "tailrace-upkeep-" + source, RETRY_DELAY, this::runDueJobs, this::logUnexpected)
                 .whenEnded(this::releaseLock);
@@ -211,7 +216,7 @@ public final class Upkeep implements Part {
     private void runPass(Job job, Connection session) throws SQLException {
         switch (job) {
             case RECONCILE -> reconcile(session);
-            case RETENTION -> retention.runPass(session, stop);
+            case RETENTION -> new RetentionJob(Discovery.RUNNING.tryToComplete(config), metrics, clock).runPass(session, stop);
         }
     }
 
@@ -219,7 +224,27 @@ public final class Upkeep implements Part {
     private void reconcile(Connection session) throws SQLException {
         IndependentSteps steps = new IndependentSteps(stop);
         reconcilers.forEach(each -> steps.run(() -> each.runPass(session, stop)));
+        steps.run(this::discoverSubscriptions);
+        discovered.values().forEach(each -> steps.run(() -> each.runPass(session, stop)));
         steps.throwFirstFailure();
+    }
+
+    /** Only one process runs upkeep, so it must also serve the subscriptions that other applications have brought. */
+    private void discoverSubscriptions() {
+        TailraceConfig all;
+        try {
+            all = Discovery.RUNNING.complete(config);
+        } catch (KafkaException e) {
+            LOG.debug("Cannot read the subscriptions of other processes; keeping those of the last pass", e);
+            return;
+        }
+        discovered.keySet().retainAll(all.subscriptionNames());
+        metrics.retainOverdue(all.channels());
+        for (String name : all.subscriptionNames()) {
+            if (!config.subscriptionNames().contains(name) && !discovered.containsKey(name)) {
+                discovered.put(name, new LostRowReconciler(all, name, rhythm.overdue(), metrics, clock));
+            }
+        }
     }
 
     private void deactivate() {

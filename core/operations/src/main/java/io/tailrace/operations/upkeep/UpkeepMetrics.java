@@ -151,6 +151,10 @@ public final class UpkeepMetrics {
         results.put(channel, new CheckResult(counts, lag));
     }
 
+    void retainOverdue(List<String> channels) {
+        results.keySet().retainAll(channels);
+    }
+
     void recordDispatched(OverdueCounts rows) {
         dispatched.forEach(counter -> counter.increment((double) rows.pending()));
         announced.forEach(counter -> counter.increment((double) rows.dead()));

@@ -4,6 +4,7 @@ import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.Discovery;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Finding;
 import io.tailrace.operations.verify.Verdict;
@@ -115,7 +116,7 @@ final class VerifyJob {
         long startNanos = System.nanoTime();
         State state = records.read();
         metrics.recordAlarm(state.alarm());
-        Verifier verifier = new Verifier(config, clock, line -> LOG.debug("Verifying {}: {}", source, line));
+        Verifier verifier = new Verifier(Discovery.RUNNING.complete(config), clock, line -> LOG.debug("Verifying {}: {}", source, line));
         Instant start = clock.instant();
         Cursor cursor =
                 state.cursor().orElse(new Cursor(start.minus(config.verify().every()), false));

@@ -1,15 +1,18 @@
 package io.tailrace.console.data;
 
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.ConsoleConnections;
+import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.command.PendingCommands.Scan;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.progress.KafkaWatch;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -33,11 +36,14 @@ public final class Backend implements AutoCloseable {
     private static final int KAFKA_THREADS = 4;
     private static final int MAX_QUEUED_READS = 32;
 
-    private final TailraceConfig config;
+    private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(3);
+
     private final boolean showPayloads;
     private final Clock clock;
     private final DeadLetterAdmin deadLetters;
     private final KafkaWatch watch;
+    private final Snapshot<TailraceConfig> discovered;
+    private volatile TailraceConfig current;
     private final ConsoleConnections connections = new ConsoleConnections();
     private final ExecutorService kafka = workers(KAFKA_THREADS);
     private final ExecutorService scans = workers(1);
@@ -46,7 +52,8 @@ public final class Backend implements AutoCloseable {
     private final List<Runnable> closeActions = new ArrayList<>();
 
     public Backend(TailraceConfig config, boolean showPayloads, Clock clock) {
-        this.config = config;
+        this.current = config;
+        this.discovered = new Snapshot<>(() -> discover(config), Snapshot.Pace.KAFKA, kafka, clock);
         this.showPayloads = showPayloads;
         this.clock = clock;
         this.watch = new KafkaWatch(config, clock);
@@ -54,8 +61,24 @@ public final class Backend implements AutoCloseable {
         this.deadLetters = new DeadLetterAdmin(config, Runtime.getRuntime().maxMemory() / 4);
     }
 
+    private TailraceConfig discover(TailraceConfig configured) {
+        TailraceConfig found = Discovery.RECORDED.complete(configured);
+        current = found;
+        return found;
+    }
+
+    /** Returns the configuration, with the subscriptions that applications were last seen to have brought. */
     public TailraceConfig config() {
-        return config;
+        return current;
+    }
+
+    /** Looks for subscriptions in the background. Waits only if a request names a channel that is not known yet. */
+    public void refreshConfig(Optional<String> channel) {
+        boolean isUnknown = channel.filter(name -> !current.channels().contains(name)).isPresent();
+        if (isUnknown) {
+            discovered.invalidate();
+        }
+        discovered.get(Deadline.after(isUnknown ? DISCOVERY_TIMEOUT : Duration.ZERO));
     }
 
     public boolean showPayloads() {
@@ -79,8 +102,9 @@ public final class Backend implements AutoCloseable {
         return watch;
     }
 
-    /** All dead letters of a configured channel in replay order, without payloads. */
+    /** All dead letters of a known channel in replay order, without payloads. */
     public Snapshot<DeadLetterCatalog> letters(String channel) {
+        TailraceConfig config = current;
         if (!config.channels().contains(channel)) {
             throw new IllegalArgumentException(
                     "There is no channel '" + channel + "'. Choose one of " + config.channels() + ".");

@@ -97,13 +97,13 @@ public final class FlowPage {
             current(visit, slot).ifPresent(found -> slots.put(one.source().name(), found));
         }
         Optional<Sample> sample = current(visit, kafka).filter(last -> isRecent(last.progress(), now));
-        FlowReport report = FlowReport.of(config, slots, sample.map(Sample::progress));
+        FlowReport report = FlowReport.of(backend.config(), slots, sample.map(Sample::progress));
         Map<String, Double> rates = sample.map(Sample::rates).orElse(Map.of());
 
         List<DomContent> findings = new ArrayList<>();
         report.culprits().stream().skip(1).map(FlowPage::culprit).forEach(findings::add);
         addKeys(visit, findings);
-        config.channels().forEach(channel -> addDeadLetters(visit, channel, findings));
+        backend.config().channels().forEach(channel -> addDeadLetters(visit, channel, findings));
         SourceChoice.all(backend).forEach(source -> addPauses(visit, source, findings));
         List<DomContent> notes = new ArrayList<>();
         addLateCommands(visit, findings, notes);
@@ -137,14 +137,16 @@ public final class FlowPage {
     }
 
     private Sample sample() {
-        KafkaProgress progress = backend.watch().progress();
+        TailraceConfig sampled = backend.config();
+        KafkaProgress progress = backend.watch().progress(sampled);
         Map<String, Double> rates = new LinkedHashMap<>();
         previous.getAndSet(Optional.of(progress))
                 .filter(earlier -> isRecent(earlier, progress.at()))
+                .filter(earlier -> earlier.groups().keySet().equals(progress.groups().keySet()))
                 .ifPresent(earlier -> {
-                    Iterator<Stage> before = stages(earlier).iterator();
+                    Iterator<Stage> before = stages(sampled, earlier).iterator();
                     Duration elapsed = Duration.between(earlier.at(), progress.at());
-                    stages(progress).forEach(stage -> rates.put(stage.name(), stage.rateSince(before.next(), elapsed)));
+                    stages(sampled, progress).forEach(stage -> rates.put(stage.name(), stage.rateSince(before.next(), elapsed)));
                     // The first stage is an engine.
                     rate.add(progress.at(), rates.values().iterator().next());
                 });
@@ -157,7 +159,7 @@ public final class FlowPage {
         return new Sample(progress, rates);
     }
 
-    private List<Stage> stages(KafkaProgress progress) {
+    private static List<Stage> stages(TailraceConfig config, KafkaProgress progress) {
         return FlowReport.of(config, Map.of(), Optional.of(progress)).stages();
     }
 

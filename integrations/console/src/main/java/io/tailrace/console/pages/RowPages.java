@@ -22,6 +22,7 @@ import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.trace.RowProgress;
@@ -41,11 +42,22 @@ import java.util.stream.Stream;
 public final class RowPages {
 
     private final Backend backend;
-    private final RowTracer tracer;
+    private RowTracer tracer;
+    private TailraceConfig traced;
 
     private RowPages(Backend backend) {
         this.backend = backend;
-        this.tracer = new RowTracer(backend.config(), backend.deadLetters(), backend::database);
+        this.traced = backend.config();
+        this.tracer = new RowTracer(traced, backend.deadLetters(), backend::database);
+    }
+
+    /** A tracer follows the router's changelog, so it is replaced only when the configuration has changed. */
+    private synchronized RowTracer tracer() {
+        if (!traced.equals(backend.config())) {
+            traced = backend.config();
+            tracer = new RowTracer(traced, backend.deadLetters(), backend::database);
+        }
+        return tracer;
     }
 
     public static RowPages register(Routes routes, Backend backend) {
@@ -56,11 +68,11 @@ public final class RowPages {
     }
 
     Snapshot<WaitingKey.Listing> tableKeys(SourceConfig source, Optional<String> key) {
-        return backend.fromDatabase(source, List.of("keys", key), () -> tracer.tableKeys(source, key));
+        return backend.fromDatabase(source, List.of("keys", key), () -> tracer().tableKeys(source, key));
     }
 
     Snapshot<WaitingKey.Listing> eventKeys(Optional<String> key) {
-        return backend.fromTopic(tracer.eventKeysTopic(), List.of("keys", key), () -> tracer.eventKeys(key));
+        return backend.fromTopic(tracer().eventKeysTopic(), List.of("keys", key), () -> tracer().eventKeys(key));
     }
 
     private Page row(Visit visit) {
@@ -69,7 +81,7 @@ public final class RowPages {
         if (backend.showPayloads()) {
             command.add(1, "--payload");
         }
-        var snapshot = backend.fromKafka(List.of("row", id), () -> tracer.trace(id, backend.showPayloads()));
+        var snapshot = backend.fromKafka(List.of("row", id), () -> tracer().trace(id, backend.showPayloads()));
         DomContent missing = p("No row with this id was found. Check the id; finished rows are purged.");
         return Page.live(
                 "Row",

@@ -1,6 +1,7 @@
 package io.tailrace.runtime.parts;
 
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
@@ -16,7 +17,9 @@ import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.operations.upkeep.UpkeepMetrics;
 import io.tailrace.router.OutboxRouter;
+import io.tailrace.router.metrics.RouterMetrics;
 import java.time.Clock;
+import java.util.function.Predicate;
 
 /** Names and creates the parts that a process can run: engine, router and executor, in pipeline order. */
 public enum PartType {
@@ -30,7 +33,7 @@ public enum PartType {
      * @param onStuck runs if Debezium does not stop, which only the end of the process resolves
      */
     public Part create(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock, Runnable onStuck) {
-        return createWith(DeclaredSettings.apply(config, handlers), handlers, metrics, clock, onStuck);
+        return FittedPart.of(DeclaredSettings.apply(config, handlers), fitted -> createWith(fitted, handlers, metrics, clock, onStuck));
     }
 
     private Part createWith(
@@ -38,7 +41,10 @@ public enum PartType {
         return switch (this) {
             case ENGINE ->
                 MultiSourcePart.of(config, singleSource -> createEngine(singleSource, metrics, clock, onStuck));
-            case ROUTER -> new OutboxRouter(config, metrics, clock);
+            case ROUTER -> {
+                RouterMetrics.GAUGE_PREFIXES.forEach(prefix -> removeGauges(metrics, prefix, any -> true));
+                yield new OutboxRouter(config, metrics, clock);
+            }
             case EXECUTOR -> {
                 DeclaredSchedules.requireSources(config, handlers);
                 yield MultiSourcePart.of(config, singleSource -> executor(singleSource, handlers, metrics, clock));
@@ -67,10 +73,14 @@ public enum PartType {
      * instance's last values. Counters are kept.
      */
     private static void removeGauges(MeterRegistry registry, String prefix, String tag, String value) {
+        removeGauges(registry, prefix, id -> value.equals(id.getTag(tag)));
+    }
+
+    private static void removeGauges(MeterRegistry registry, String prefix, Predicate<Meter.Id> isOfPart) {
         registry.getMeters().stream()
                 .filter(meter -> meter instanceof Gauge
                         && meter.getId().getName().startsWith(prefix)
-                        && value.equals(meter.getId().getTag(tag)))
+                        && isOfPart.test(meter.getId()))
                 .forEach(registry::remove);
     }
 

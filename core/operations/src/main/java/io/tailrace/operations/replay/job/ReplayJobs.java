@@ -4,6 +4,7 @@ import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorLog;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
@@ -80,7 +81,7 @@ public final class ReplayJobs implements AutoCloseable {
             return;
         }
         try {
-            config.channels().forEach(this::continueIfInterrupted);
+            Discovery.RECORDED.complete(config).channels().forEach(this::continueIfInterrupted);
         } catch (UnknownTopicOrPartitionException noPartHasStarted) {
             // There are no jobs.
         } catch (RuntimeException e) {
@@ -179,7 +180,7 @@ public final class ReplayJobs implements AutoCloseable {
     /** @param choose returns the job to change, given the channel's jobs, or refuses */
     private synchronized ReplayJob change(
             String channel, State state, String detail, Function<List<ReplayJob>, ReplayJob> choose) {
-        require(config.channels().contains(channel), "channel " + channel + " is not in this configuration");
+        require(config.channels().contains(channel) || Discovery.RECORDED.complete(config).channels().contains(channel), "channel " + channel + " is not in this configuration");
         // The first check keeps a refused request from fencing the running job.
         ReplayJob job = choose.apply(jobsOf(channel));
         ReplayStore.Writer writer = store.takeOver(channel);

@@ -1,0 +1,133 @@
+package io.tailrace.broker.topic;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.contract.name.Topics;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.QuorumInfo;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fits the keys of {@code topics} that a configuration omits to the Kafka cluster. In doubt a default stays, so that the
+ * checks at the start refuse it by its key. Changes nothing in Kafka. Stateless.
+ */
+public final class TopicDefaults {
+    private static final Logger LOG = LoggerFactory.getLogger(TopicDefaults.class);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
+
+    private TopicDefaults() {}
+
+    /** Whether the cluster can make a difference to this configuration. */
+    public static boolean dependOnCluster(TailraceConfig config) {
+        return config.stated().omitsTopics("partitions") || mayLowerReplication(config);
+    }
+
+    private static boolean mayLowerReplication(TailraceConfig config) {
+        return config.stated().omitsTopics("replication")
+                && (config.stated().omitsTopics("min-insync-replicas")
+                        || config.topics().minInsyncReplicas() == 1);
+    }
+
+    /** Returns the settings with which a part starts; empty while Kafka does not answer, or refuses the login. */
+    public static Optional<TopicsConfig> fit(TailraceConfig config) {
+        TailraceConfig impatient = config.with(ClientSettings.withShortTimeouts(config.kafka(), CALL_TIMEOUT));
+        try (Admin admin = KafkaClients.admin(impatient.kafka())) {
+            TopicsConfig topics = fitPartitions(admin, impatient);
+            return Optional.of(
+                    mayLowerReplication(config) && isSingleNode(admin, config)
+                            ? with(topics, topics.partitions(), 1, 1)
+                            : topics);
+        } catch (KafkaException e) {
+            LOG.debug("Cannot fit the topic settings to the cluster yet", e);
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the settings with the namespace's partition count, unless the configuration states one. */
+    public static TopicsConfig fitPartitions(Admin admin, TailraceConfig config) {
+        TopicsConfig topics = config.topics();
+        return config.stated().omitsTopics("partitions")
+                ? existingCount(admin, config)
+                        .map(count -> with(topics, count, topics.replication(), topics.minInsyncReplicas()))
+                        .orElse(topics)
+                : topics;
+    }
+
+    private static Optional<Integer> existingCount(Admin admin, TailraceConfig config) {
+        Topics names = config.topicNames();
+        Set<String> visible = AdminCalls.await(admin.listTopics().names());
+        if (!visible.contains(names.operations())) {
+            return Optional.empty();
+        }
+        List<String> keyed = Stream.of(
+                        names.rawEvents(), names.rawCommands(), names.commands(), names.retry(Topics.COMMANDS))
+                .filter(visible::contains)
+                .toList();
+        try {
+            return PartitionCountCheck.storedCount(config).or(() -> {
+                // No router has stored it yet. Counts that differ, or exceed the default, may have been raised.
+                Set<Integer> counts = AdminCalls.describeExisting(admin, keyed).values().stream()
+                        .map(topic -> topic.partitions().size())
+                        .collect(Collectors.toSet());
+                return counts.stream()
+                        .filter(count -> counts.size() == 1 && count < config.topics().partitions())
+                        .findAny();
+            });
+        } catch (TopicAuthorizationException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Kafka lists only running brokers, so a cluster that is starting or partly down needs the further checks. */
+    private static boolean isSingleNode(Admin admin, TailraceConfig config) {
+        List<Integer> brokers = AdminCalls.await(admin.describeCluster().nodes()).stream()
+                .map(Node::id)
+                .toList();
+        if (brokers.size() != 1) {
+            return false;
+        }
+        try {
+            QuorumInfo quorum = AdminCalls.await(admin.describeMetadataQuorum().quorumInfo());
+            List<Integer> members = Stream.concat(quorum.voters().stream(), quorum.observers().stream())
+                    .map(QuorumInfo.ReplicaState::replicaId)
+                    .toList();
+            if (members.equals(brokers)) {
+                // Kafka also places replicas on registered brokers that are down.
+                NewTopic twoCopies = new NewTopic(config.topicNames().operations() + "-dry-run", 1, (short) 2);
+                AdminCalls.await(admin.createTopics(List.of(twoCopies), new CreateTopicsOptions().validateOnly(true))
+                        .all());
+            }
+            return false;
+        } catch (InvalidReplicationFactorException noSecondBroker) {
+            return true;
+        } catch (RetriableException outage) {
+            throw outage;
+        } catch (ApiException refused) {
+            LOG.debug("The cluster does not tell whether it has further brokers", refused);
+            return false;
+        }
+    }
+
+    private static TopicsConfig with(TopicsConfig topics, int partitions, int replication, int minInsync) {
+        return new TopicsConfig(
+                partitions, replication, minInsync, topics.autoCreate(), topics.maxMessageBytes(), topics.rawRetention());
+    }
+}

@@ -1,0 +1,73 @@
+package io.tailrace.broker.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+class TopicDefaultsTest {
+    @Test
+    void fitsOnlyOmittedKeys(Stack stack) {
+        String servers = stack.bootstrapServers();
+        assertThat(fit(config(stack, servers, Map.of()))).containsExactly(12, 1, 1);
+        assertThat(stack.topics()).isEmpty();
+
+        stack.createTopic("operations", 1);
+        stack.createTopic("commands", 4);
+        assertThat(fit(config(stack, servers, Map.of("replication", 1)))).containsExactly(4, 1, 1);
+        assertThat(fit(config(stack, servers, Map.of("partitions", 12, "replication", 3)))).containsExactly(12, 3, 2);
+
+        try (Admin admin = stack.admin()) {
+            new PartitionCountCheck(admin, config(stack, servers, Map.of("partitions", 2))).storeCount();
+        }
+        assertThat(fit(config(stack, servers, Map.of("min-insync-replicas", 2))))
+                .as("added partitions do not count")
+                .containsExactly(2, 3, 2);
+    }
+
+    @Test
+    @Tag("ci")
+    void clusterWithAStoppedBrokerKeepsTheDefaults(Stack stack) {
+        try (EmbeddedBroker first = EmbeddedBroker.builder().start();
+                EmbeddedBroker second = EmbeddedBroker.builder().joining(first).start()) {
+            TailraceConfig config = config(stack, first.bootstrapServers(), Map.of());
+            second.stop();
+            try (Admin admin = KafkaClients.admin(config.kafka())) {
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> admin.describeCluster().nodes().get().size() == 1);
+            }
+
+            assertThat(fit(config)).containsExactly(12, 3, 2);
+        }
+    }
+
+    /** Returns partitions, replication and in-sync replicas. */
+    private static List<Integer> fit(TailraceConfig config) {
+        TopicsConfig topics = await().atMost(Duration.ofMinutes(1))
+                .until(() -> TopicDefaults.fit(config), Optional::isPresent)
+                .orElseThrow();
+        return List.of(topics.partitions(), topics.replication(), topics.minInsyncReplicas());
+    }
+
+    private static TailraceConfig config(Stack stack, String servers, Map<String, Integer> topics) {
+        return ConfigReader.readOrThrow(Map.of(
+                "namespace", stack.namespace(),
+                "source", Map.of("database", "shop", "user", "shop"),
+                "kafka", Map.of("bootstrap-servers", servers),
+                "topics", topics));
+    }
+}

@@ -1,0 +1,149 @@
+package io.tailrace.runtime.parts;
+
+import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.Health.State;
+import io.tailrace.contract.Part;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.config.TopicsConfig;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a part with the topic settings that fit the Kafka cluster. Thread-safe.
+ *
+ * <p>If Kafka is down, the part starts with the defaults, so that its other checks and its health work as usual. It is
+ * replaced if they turn out not to fit. It cannot have begun by then, because it refuses such settings itself.
+ */
+final class FittedPart implements Part {
+    private static final Logger LOG = LoggerFactory.getLogger(FittedPart.class);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+    private final TailraceConfig config;
+    private final Function<TailraceConfig, Part> factory;
+    private final BackgroundLoop retries;
+
+    // Written under this lock, because close and reload may race with the replacement.
+    private volatile Part part;
+    private @Nullable RouterConfig reloaded;
+    private volatile boolean closed;
+
+    /** While set, a failure of the part may be due to the defaults, and so is not final. */
+    private volatile boolean awaitsKafka;
+
+    private volatile @Nullable String refusal;
+
+    private FittedPart(TailraceConfig config, Function<TailraceConfig, Part> factory) {
+        this.config = config;
+        this.factory = factory;
+        this.part = factory.apply(config);
+        this.retries = BackgroundLoop.every("tailrace-" + part.name() + "-fit", RETRY_INTERVAL, this::retry, this::fail);
+    }
+
+    /** @param factory creates an unstarted part */
+    static Part of(TailraceConfig config, Function<TailraceConfig, Part> factory) {
+        return TopicDefaults.dependOnCluster(config) ? new FittedPart(config, factory) : factory.apply(config);
+    }
+
+    @Override
+    public String name() {
+        return part.name();
+    }
+
+    @Override
+    public void start() {
+        Optional<TopicsConfig> fitted = TopicDefaults.fit(config);
+        fitted.ifPresent(this::replace);
+        try {
+            part.start();
+        } catch (StartRefused refused) {
+            // Kafka may have come up meanwhile, or another process may have created the topics.
+            if (TopicDefaults.fit(config)
+                    .filter(now -> !fitted.equals(Optional.of(now)) && replace(now))
+                    .isEmpty()) {
+                throw refused;
+            }
+            part.start();
+            return;
+        }
+        if (fitted.isEmpty()) {
+            awaitsKafka = true;
+            retries.startAfter(RETRY_INTERVAL);
+        }
+    }
+
+    private void retry() {
+        boolean hadFailed = part.health().state() == State.FAILED;
+        Optional<TopicsConfig> fitted = TopicDefaults.fit(config);
+        if (fitted.isPresent() && replace(fitted.get())) {
+            part.start();
+        }
+        if (fitted.isPresent() || hadFailed) {
+            awaitsKafka = false;
+            retries.stop();
+        }
+    }
+
+    private void fail(Throwable error) {
+        retries.stop();
+        if (!closed) {
+            refusal = error instanceof StartRefused ? error.getMessage() : error.toString();
+            LOG.error("The {} failed to start", name(), error);
+        }
+    }
+
+    /** Returns whether there is a new part, which the caller must start. */
+    private synchronized boolean replace(TopicsConfig topics) {
+        if (closed || topics.equals(config.topics())) {
+            return false;
+        }
+        if (topics.replication() != config.topics().replication()) {
+            LOG.warn(
+                    "Kafka has a single broker, so the {} keeps one copy of each topic, and the loss of that broker's disk"
+                            + " loses rows. Run three brokers in production, or set topics.replication to 1",
+                    name());
+        }
+        if (topics.partitions() != config.topics().partitions()) {
+            LOG.info("The {} uses the namespace's existing count: topics.partitions={}", name(), topics.partitions());
+        }
+        part.close();
+        part = factory.apply(config.with(topics).with(Objects.requireNonNullElse(reloaded, config.router())));
+        return true;
+    }
+
+    @Override
+    public Health health() {
+        String reason = refusal;
+        if (reason != null && !closed) {
+            return new Health(State.FAILED, reason);
+        }
+        boolean isProvisional = awaitsKafka && !closed;
+        Health health = part.health();
+        return isProvisional && (health.state() == State.FAILED || health.state() == State.STOPPED)
+                ? new Health(State.STARTING, health.detail())
+                : health;
+    }
+
+    @Override
+    public synchronized void reload(RouterConfig changed) {
+        part.reload(changed);
+        reloaded = changed;
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        retries.stopNow();
+        part.close();
+    }
+}
