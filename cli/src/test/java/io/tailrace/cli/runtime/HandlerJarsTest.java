@@ -1,5 +1,6 @@
 package io.tailrace.cli.runtime;
 
+import io.tailrace.executor.method.AnnotatedHandlers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -65,6 +66,11 @@ class HandlerJarsTest {
             arguments.add(
                     Files.writeString(classes.resolve(name + ".java"), source).toString());
         }
+        arguments.add(Files.writeString(classes.resolve("Pack.java"), """
+                package shop;
+                import io.tailrace.executor.method.*;
+                public class Pack implements AnnotatedHandlers { @OnCommand(name = "pack") void pack() {} }
+                class Wrap { @OnCommand(name = "wrap") void wrap() {} }""").toString());
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .isZero();
     }
@@ -114,6 +120,16 @@ class HandlerJarsTest {
                 text(declared))));
         assertThat(jars.handlers().names()).containsExactly("ship");
         assertThat(jars.applyTo(config).executor().onMissingHandler()).isEqualTo(policy);
+    }
+
+    @Test
+    void loadsAnnotatedMethodsOfDeclaredClasses() throws IOException {
+        String service = "META-INF/services/" + AnnotatedHandlers.class.getName();
+        HandlerJars jars = load(jar(Map.of("shop/Pack.class", classBytes("Pack"), service, text("shop.Pack"))));
+        assertThat(jars.handlers().names()).containsExactly("pack");
+        assertThat(jars.warnings()).isEmpty();
+        assertRefused(jar(Map.of("shop/Pack.class", classBytes("Pack"))), "shop.Pack is not declared", service);
+        assertRefused(jar(Map.of("shop/Wrap.class", classBytes("Wrap"))), "implement AnnotatedHandlers");
     }
 
     @Test
