@@ -17,6 +17,7 @@ import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
+import io.tailrace.executor.payload.Payloads;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.config.InvalidConfigException;
@@ -54,6 +55,7 @@ import org.jspecify.annotations.Nullable;
 public final class Tailrace implements AutoCloseable {
 
     private final TailraceConfig config;
+    private final Handlers handlers;
     private final RunningParts parts;
     private final @Nullable Tracing tracing;
     private final @Nullable ConfigReloader reloader;
@@ -71,6 +73,7 @@ public final class Tailrace implements AutoCloseable {
         ReloadingCredentials.allowConfiguredOAuth(config.kafka());
         SettingWarnings.log(config, settings.handlers.names());
         tracing = settings.handlers.tracing().orElse(null);
+        handlers = settings.handlers;
         meters.add(settings.registry);
         try {
             TailraceConfig effective = settings.parts.isEmpty()
@@ -137,6 +140,7 @@ public final class Tailrace implements AutoCloseable {
     /** Returns a client for the tables of the first source. */
     public TailraceClient client() {
         return TailraceClient.builder()
+                .json(handlers.payloadCodec().orElse(Payloads.DEFAULT_CODEC)::write)
                 .tables(config.sources().get(0).tables())
                 .tracing(tracing)
                 .outboxMode(config.outbox().mode())

@@ -59,12 +59,13 @@ public class TailraceAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config, OriginProvider origin, ObjectProvider<Tracing> tracing, ConfigurableEnvironment environment) {
+    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config, OriginProvider origin, ObjectProvider<Tracing> tracing, ConfigurableEnvironment environment, ObjectProvider<PayloadWriter> writers) {
         TailraceClient.Builder client = TailraceClient.builder().origin(origin).tracing(tracing.getIfAvailable());
         SpringSettings settings = new SpringSettings(environment);
         TailraceConfig given = config.getIfAvailable(settings::forClient);
         settings.requireKnown();
         client.tables(given.sources().get(0).tables()).outboxMode(given.outbox().mode());
+        writers.ifUnique(writer -> client.json(writer::write));
         return client.build();
     }
 

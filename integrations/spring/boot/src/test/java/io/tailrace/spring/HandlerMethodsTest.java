@@ -1,5 +1,6 @@
 package io.tailrace.spring;
 
+import io.tailrace.client.TailraceClient;
 import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.client.Command;
 import io.tailrace.client.OrderingKey;
@@ -205,6 +206,7 @@ public Result handle(Integer payload, CommandContext command) { return Result.su
         try (Connection connection = stack.connect()) {
             beans.apply(HandlerBeansTest.application(new SingleConnectionDataSource(connection, true))).withBean(JsonMapper.class, JsonMapper::new).run(context -> {
                 var tailrace = context.getBean(TailraceTemplate.class);
+assertThat(context.getBean(TailraceClient.class).commands().command(new Tell(1))).isEqualTo(tailrace.command(new Tell(1)));
                 var manager = context.getBean(PlatformTransactionManager.class);
                 var transaction = manager.getTransaction(null);
                 try {
