@@ -117,7 +117,7 @@ public final class EventHandlers {
         String subscription = handler.subscription();
         if (!Topics.isSubscriptionName(subscription)) {
             throw new IllegalArgumentException(
-                    "%s declares '%s', which is not a valid subscription name".formatted(className, subscription));
+                    "%s declares '%s', which is not a valid subscription name: %s".formatted(className, subscription, Topics.SUBSCRIPTION_NAME_RULE));
         }
         Set<String> patterns = Set.copyOf(handler.events());
         if (patterns.isEmpty()) {

@@ -47,9 +47,7 @@ public record SubscriptionConfig(
         ConfigKeys.SUBSCRIPTION_WORKERS.validate(workers);
         if (!Topics.isSubscriptionName(name)) {
             throw new IllegalArgumentException(
-                    ("invalid subscription name '%s': use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, "
-                                    + "events, commands and audit are reserved")
-                            .formatted(name));
+                    "invalid subscription name '%s': %s".formatted(name, Topics.SUBSCRIPTION_NAME_RULE));
         }
         if (events.isEmpty()) {
             throw new IllegalArgumentException(

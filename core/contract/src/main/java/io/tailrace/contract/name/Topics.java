@@ -20,6 +20,9 @@ public record Topics(Namespace namespace) {
     /** Kafka's limit on a topic name. */
     public static final int MAX_LENGTH = 249;
 
+    /** Tells a user what {@link #isSubscriptionName} accepts. */
+    public static final String SUBSCRIPTION_NAME_RULE = "use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, events, commands and audit are reserved";
+
     private static final Set<String> RESERVED_NAMES = Set.of("raw", EVENTS, COMMANDS, "audit");
 
     private static final Pattern SUBSCRIPTION_NAME = Pattern.compile("[a-z][a-z0-9_-]{0,59}");
