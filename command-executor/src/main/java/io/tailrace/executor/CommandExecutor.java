@@ -207,6 +207,7 @@ public final class CommandExecutor implements Part {
             // The checks have run, so a refusal reaches the start. Joining now would stall the assigned partitions.
             awaitsApplication = !handlers.mayBegin();
             if (awaitsApplication) {
+                workers.markWaiting("handlers begin when the application is ready");
                 return Optional.of(APPLICATION_POLL_INTERVAL);
             }
             peers.updateStandby(admin);

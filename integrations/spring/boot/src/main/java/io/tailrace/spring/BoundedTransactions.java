@@ -19,9 +19,9 @@ final class BoundedTransactions implements Transactions {
     private final int timeoutMillis;
 
     /** @param timeout longer than any handler's transaction; also bounds the wait for a turn */
-    BoundedTransactions(Transactions manager, int connections, Duration timeout) {
+    BoundedTransactions(Transactions manager, PoolShare pool, Duration timeout) {
         this.manager = manager;
-        this.share = new Semaphore(connections, true);
+        this.share = new Semaphore(pool.isContended() ? pool.connections() : Integer.MAX_VALUE, true);
         this.timeoutMillis = Math.toIntExact(timeout.toMillis());
     }
 

@@ -12,6 +12,10 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /** Chooses among the application's data sources and transaction managers. Public for the starters only. Stateless. */
@@ -70,13 +74,26 @@ public final class DatabaseChoice {
     }
 
     private static <T> Optional<T> marked(ListableBeanFactory beans, Class<T> type) {
-        List<String> names = Arrays.stream(beans.getBeanNamesForType(type))
-                .filter(name -> beans.findAnnotationOnBean(name, TailraceDataSource.class) != null)
-                .toList();
+        List<String> names = markedNames(beans, type);
         if (names.size() > 1) {
             throw new StartRefused("the beans " + names + " all have @TailraceDataSource: keep it on one of them");
         }
         return names.stream().findFirst().map(name -> beans.getBean(name, type));
+    }
+
+    private static List<String> markedNames(ListableBeanFactory beans, Class<?> type) {
+        return Arrays.stream(beans.getBeanNamesForType(type, true, false))
+                .filter(name -> beans.findAnnotationOnBean(name, TailraceDataSource.class, false) != null)
+                .toList();
+    }
+
+    /** {@code @ConditionalOnBean} would overlook a bean that is no default candidate. */
+    static final class HasMarked implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            ListableBeanFactory beans = context.getBeanFactory();
+            return beans != null && !markedNames(beans, DataSource.class).isEmpty();
+        }
     }
 
     /** Matches if it is clear which data source to use. */
@@ -88,7 +105,7 @@ public final class DatabaseChoice {
         @ConditionalOnSingleCandidate(DataSource.class)
         static final class Primary {}
 
-        @ConditionalOnBean(annotation = TailraceDataSource.class)
+        @Conditional(HasMarked.class)
         static final class Marked {}
 
         @ConditionalOnBean(TailraceDatabase.class)

@@ -56,6 +56,11 @@ record PoolShare(Map<String, Integer> workers, int connections) {
         return new PoolShare(workers, connections);
     }
 
+    /** Whether the workers must take turns. */
+    boolean isContended() {
+        return sum(workers) > connections;
+    }
+
     TailraceConfig applyTo(TailraceConfig config) {
         int commands = workers.getOrDefault(Topics.COMMANDS, config.executor().workers());
         return config.with(config.executor().withWorkers(commands))

@@ -52,7 +52,7 @@ record StartPreparation(Tailrace.Builder builder, Handlers handlers, boolean has
         Duration timeout = Channel.transactionLimit(config.executor()).plus(NETWORK_MARGIN);
         builder.adjust(share::applyTo)
                 .handlers(handlers.toBuilder()
-                        .transactions(new BoundedTransactions(transactions, share.connections(), timeout))
+                        .transactions(new BoundedTransactions(transactions, share, timeout))
                         .build());
     }
 

@@ -1,6 +1,7 @@
 package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -14,8 +15,10 @@ import io.tailrace.testkit.Stack;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.sql.SQLTransientException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +95,29 @@ class LifecycleTest {
             jdbc.execute("SET default_transaction_read_only = on");
             transactions.begin(pool).close();
             assertThat(jdbc.queryForMap("SELECT pg_backend_pid()")).isNotEqualTo(backend);
+        }
+    }
+
+    @Test
+    void workersTakeTurnsAndLeaveNoTimeoutBehind(Stack stack) throws SQLException {
+        try (var pool = new HikariDataSource()) {
+            pool.setJdbcUrl(stack.jdbcUrl());
+            pool.setMaximumPoolSize(1);
+            var spring = new SpringTransactions(pool, new DataSourceTransactionManager(pool));
+            var share = new PoolShare(Map.of("commands", 1, "mail", 1), 1);
+            var bounded = new BoundedTransactions(spring, share, Duration.ofMillis(100));
+            for (int turn = 0; turn < 2; turn++) {
+                // No statement runs, so the short timeout cannot expire.
+                try (var transaction = bounded.begin(pool)) {
+                    assertThat(transaction.connection().getNetworkTimeout()).isEqualTo(100);
+                    assertThatThrownBy(() -> bounded.begin(pool))
+                            .isInstanceOf(SQLTransientException.class)
+                            .hasMessageContaining("share");
+                }
+            }
+            try (var connection = pool.getConnection()) {
+                assertThat(connection.getNetworkTimeout()).isZero();
+            }
         }
     }
 

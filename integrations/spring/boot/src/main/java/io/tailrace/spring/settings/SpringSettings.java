@@ -250,13 +250,14 @@ public final class SpringSettings {
             return problem.line().isPresent() ? file + ", " + problem : name + problem.message();
         }
         Setting last = within.get(within.size() - 1);
-        return within.stream()
-                .filter(setting -> setting.replaces().equals(last.replaces())
-                        && setting.property().source().equals(last.property().source()))
-                .filter(setting -> UNRESOLVED.equals(setting.value()) || setting.value() instanceof Map)
-                .findFirst()
-                .map(setting -> name + "has a placeholder without a value (" + setting.property().place() + ")")
-                .orElse(name + problem.message() + " (" + last.property().place() + ")");
+        String place = last.property().place();
+        if (within.stream().anyMatch(setting -> !setting.replaces().equals(last.replaces()))) {
+            return "%s%s (near %s)".formatted(name, problem.message(), place);
+        }
+        boolean isUnresolved = within.stream()
+                .filter(setting -> setting.property().source().equals(last.property().source()))
+                .anyMatch(setting -> UNRESOLVED.equals(setting.value()) || setting.value() instanceof Map);
+        return "%s%s (%s)".formatted(name, isUnresolved ? "has a placeholder without a value" : problem.message(), place);
     }
 
     /** Spring has resolved the variables already. */

@@ -1,0 +1,147 @@
+package io.tailrace.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.method.OnEvent;
+import io.tailrace.schema.Ownership;
+import io.tailrace.schema.Schema;
+import io.tailrace.schema.Scope;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+
+/** Starts an application without a web server or a configuration file, on Boot's default pool. */
+@RealParts
+class WorkerApplicationTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    @ImportAutoConfiguration({
+        DataSourceAutoConfiguration.class,
+        DataSourceTransactionManagerAutoConfiguration.class,
+        TailraceAutoConfiguration.class,
+        TailraceHandlersAutoConfiguration.class,
+        TailraceRuntimeAutoConfiguration.class,
+        TailraceBoot4AutoConfiguration.class
+    })
+    static class Worker {
+        final CompletableFuture<Integer> networkTimeout = new CompletableFuture<>();
+
+        @Bean
+        MeterRegistry registry() {
+            return new SimpleMeterRegistry();
+        }
+
+        @OnEvent(subscription = "mail", events = "sales.*")
+        void mail(EventContext event) throws SQLException {
+            networkTimeout.complete(event.connection().getNetworkTimeout());
+        }
+
+        @OnEvent(subscription = "billing", events = "sales.*")
+        void bill(EventContext event) {}
+    }
+
+    @Test
+    void handlersBeginAfterTheRunnersAndKeepTheJvmAlive(Stack stack) throws Exception {
+        migrate(stack);
+        List<Thread> before = keepAliveThreads();
+        ThrowingConsumer<ApplicationContext> runner = context -> {
+            var waiting = new Health(Health.State.WAITING, "handlers begin when the application is ready");
+            await().atMost(PATIENCE).until(() -> context.getBean(TailraceLifecycle.class).health().containsValue(waiting));
+        };
+        try (var context = start(stack, runner, "tailrace.wait-for-runners=1h", "spring.main.lazy-initialization=true")) {
+            var lifecycle = context.getBean(TailraceLifecycle.class);
+            await().atMost(PATIENCE).until(() -> lifecycle.health().values().stream().anyMatch(Health::isReady));
+            assertThat(keepAliveThreads()).hasSize(before.size() + 1);
+            assertThat(context.getBean(MeterRegistry.class).find("tailrace.executor.workers").gauges())
+                    .map(Gauge::value)
+                    .containsExactlyInAnyOrder(2.0, 3.0, 3.0);
+        }
+        await().atMost(PATIENCE).until(() -> before.containsAll(keepAliveThreads()));
+    }
+
+    @Test
+    @Tag("ci")
+    void allPartsServeARunnerThatWaitsForAHandler(Stack stack, @TempDir Path state) throws Exception {
+        migrate(stack);
+        stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('sales.order-placed')");
+        List<Thread> before = keepAliveThreads();
+        ThrowingConsumer<ApplicationContext> runner = context ->
+                assertThat(context.getBean(Worker.class).networkTimeout.get(2, TimeUnit.MINUTES)).isEqualTo(70_000);
+        try (var context = start(
+                stack,
+                runner,
+                "tailrace.parts=engine,router,executor",
+                "tailrace.router.state-directory=" + state,
+                "tailrace.wait-for-runners=1s",
+                "tailrace.keep-alive=false")) {
+            assertThat(context.getBean(TailraceLifecycle.class).health()).containsOnlyKeys("engine", "router", "executor");
+            assertThat(before).containsAll(keepAliveThreads());
+        }
+    }
+
+    @Test
+    void aRefusedStartNamesAllProblemsAndCreatesNoTopic(Stack stack) throws Exception {
+        assertThatThrownBy(() -> start(stack, context -> {}, "tailrace.executor.workers=10", "tailrace.kafka.properties.security.protocol=TLS").close())
+                .rootCause()
+                .hasMessageContainingAll("migrate", "maximum-pool-size above 10", "security.protocol");
+        try (Admin admin = Admin.create(Map.<String, Object>of("bootstrap.servers", stack.bootstrapServers()))) {
+            assertThat(admin.listTopics().names().get()).noneMatch(topic -> topic.startsWith(stack.namespace() + "."));
+        }
+    }
+
+    private static ConfigurableApplicationContext start(Stack stack, ThrowingConsumer<ApplicationContext> runner, String... properties) {
+        return new SpringApplicationBuilder(Worker.class)
+                .web(WebApplicationType.NONE)
+                .initializers(context -> context.getBeanFactory()
+                        .registerSingleton("runner", (ApplicationRunner) arguments -> runner.accept(context)))
+                .properties(
+                        "tailrace.namespace=" + stack.namespace(),
+                        "tailrace.topics.partitions=1",
+                        "spring.datasource.url=" + stack.jdbcUrl(),
+                        "spring.kafka.bootstrap-servers=" + stack.bootstrapServers())
+                .properties(properties)
+                .run();
+    }
+
+    private static List<Thread> keepAliveThreads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().equals("tailrace-keep-alive") && !thread.isDaemon())
+                .toList();
+    }
+
+    private static void migrate(Stack stack) throws SQLException {
+        try (Connection connection = stack.connect()) {
+            Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Ownership.of(new Namespace(stack.namespace()), stack.database()));
+        }
+    }
+}
