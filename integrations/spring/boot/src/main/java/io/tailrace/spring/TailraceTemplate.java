@@ -193,7 +193,9 @@ public class TailraceTemplate {
 
     private void requireOpenTransaction(OrmCallback callback) {
         Object holder = TransactionSynchronizationManager.getResource(dataSource);
-        if (holder != null && (TransactionEnds.hasEnded(holder, callback) || !TransactionSynchronizationManager.isSynchronizationActive())) {
+        if (holder != null
+                && (TransactionEnds.hasEnded(holder, callback)
+                        || !TransactionSynchronizationManager.isSynchronizationActive())) {
             throw new IllegalTransactionStateException(
                     "The transaction has already ended, so the row would not be committed. "
                             + "Use @EventListener, the phase BEFORE_COMMIT or a REQUIRES_NEW transaction.");

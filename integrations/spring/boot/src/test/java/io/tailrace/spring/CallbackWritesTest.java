@@ -87,25 +87,39 @@ class CallbackWritesTest {
         int count;
 
         @PrePersist
-        void prePersist() { CALLBACK.get().accept("pre-persist"); }
+        void prePersist() {
+            CALLBACK.get().accept("pre-persist");
+        }
 
         @PostPersist
-        void postPersist() { CALLBACK.get().accept("post-persist"); }
+        void postPersist() {
+            CALLBACK.get().accept("post-persist");
+        }
 
         @PreUpdate
-        void preUpdate() { CALLBACK.get().accept("pre-update"); }
+        void preUpdate() {
+            CALLBACK.get().accept("pre-update");
+        }
 
         @PostUpdate
-        void postUpdate() { CALLBACK.get().accept("post-update"); }
+        void postUpdate() {
+            CALLBACK.get().accept("post-update");
+        }
 
         @PreRemove
-        void preRemove() { CALLBACK.get().accept("pre-remove"); }
+        void preRemove() {
+            CALLBACK.get().accept("pre-remove");
+        }
 
         @PostRemove
-        void postRemove() { CALLBACK.get().accept("post-remove"); }
+        void postRemove() {
+            CALLBACK.get().accept("post-remove");
+        }
 
         @PostLoad
-        void postLoad() { CALLBACK.get().accept("post-load"); }
+        void postLoad() {
+            CALLBACK.get().accept("post-load");
+        }
     }
 
     @Entity(name = "item")
@@ -156,7 +170,8 @@ class CallbackWritesTest {
     void eachCallbackWritesOnceInEachKindOfFlush() {
         Map<String, Runnable> flushes = Map.of(
                 "explicit", entities::flush,
-                "automatic", () -> entities.createQuery("select count(*) from item").getSingleResult(),
+                "automatic",
+                        () -> entities.createQuery("select count(*) from item").getSingleResult(),
                 "template", () -> tailrace.cancel(UUID.randomUUID()),
                 "commit", () -> {});
         flushes.forEach((kind, flush) -> {
@@ -184,7 +199,9 @@ class CallbackWritesTest {
 
     @Test
     void rowsOfPendingChangesPrecedeTheWriteThatFlushesThem() {
-        commit(() -> entities.persist(new Item()), () -> entities.unwrap(Session.class).doWork(connection -> publish("own")));
+        commit(
+                () -> entities.persist(new Item()),
+                () -> entities.unwrap(Session.class).doWork(connection -> publish("own")));
         assertThat(takeEvents()).containsExactly("pre-persist", "post-persist", "own");
     }
 
@@ -205,7 +222,11 @@ class CallbackWritesTest {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(TailraceAutoConfiguration.class))
                 .withBean(DataSource.class, () -> pool)
-                .withBean("first", PlatformTransactionManager.class, () -> new DataSourceTransactionManager(pool), bean -> bean.setPrimary(true))
+                .withBean(
+                        "first",
+                        PlatformTransactionManager.class,
+                        () -> new DataSourceTransactionManager(pool),
+                        bean -> bean.setPrimary(true))
                 .withBean("second", PlatformTransactionManager.class, () -> second)
                 .run(context -> {
                     tailrace = context.getBean(TailraceTemplate.class);
@@ -259,14 +280,23 @@ class CallbackWritesTest {
                 kafka: {bootstrap-servers: '%s'}
                 source: {host: 127.0.0.1, port: %s, database: %s, user: postgres}
                 subscriptions: {billing: {events: [test.cause]}}
-                """.formatted(stack.namespace(), stack.bootstrapServers(), stack.postgres().port(), stack.database()));
+                """.formatted(
+                stack.namespace(), stack.bootstrapServers(), stack.postgres().port(), stack.database()));
         UUID cause = UUID.randomUUID();
-        stack.execute("INSERT INTO tailrace.outbox (id, event_name, payload, tenant_id) VALUES ('%s', 'test.cause', '1', 'north')".formatted(cause));
-        var handlers = Handlers.builder().add(handler).transactions(new SpringTransactions(pool, manager)).build();
-        try (var billing = new FastPath(Tailrace.builder(file).config(), "billing", handlers, new SimpleMeterRegistry(), Clock.systemUTC())) {
+        stack.execute(
+                "INSERT INTO tailrace.outbox (id, event_name, payload, tenant_id) VALUES ('%s', 'test.cause', '1', 'north')"
+                        .formatted(cause));
+        var handlers = Handlers.builder()
+                .add(handler)
+                .transactions(new SpringTransactions(pool, manager))
+                .build();
+        try (var billing = new FastPath(
+                Tailrace.builder(file).config(), "billing", handlers, new SimpleMeterRegistry(), Clock.systemUTC())) {
             assertThat(billing.dispatch(pool, List.of(cause)).get(0).error()).isEmpty();
         }
-        assertThat(query("SELECT concat_ws(' ', tenant_id, causation_id) FROM tailrace.outbox WHERE event_name LIKE '%persist'"))
+        assertThat(
+                        query(
+                                "SELECT concat_ws(' ', tenant_id, causation_id) FROM tailrace.outbox WHERE event_name LIKE '%persist'"))
                 .containsExactly("north " + cause, "north " + cause);
         assertThat(RunningCommand.current()).isEmpty();
     }
@@ -320,11 +350,13 @@ class CallbackWritesTest {
     }
 
     private void commit(Runnable... steps) {
-        new TransactionTemplate(manager).executeWithoutResult(status -> List.of(steps).forEach(Runnable::run));
+        new TransactionTemplate(manager)
+                .executeWithoutResult(status -> List.of(steps).forEach(Runnable::run));
     }
 
     private List<String> takeEvents() {
-        List<String> names = query("SELECT split_part(event_name, '.', 2) FROM tailrace.outbox ORDER BY occurred_at, ctid");
+        List<String> names =
+                query("SELECT split_part(event_name, '.', 2) FROM tailrace.outbox ORDER BY occurred_at, ctid");
         commit(() -> new JdbcTemplate(pool).execute("DELETE FROM tailrace.outbox"));
         return names;
     }

@@ -14,8 +14,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
-import tools.jackson.databind.json.JsonMapper;
-import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -31,6 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -42,6 +41,7 @@ import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.transaction.PlatformTransactionManager;
+import tools.jackson.databind.json.JsonMapper;
 
 @RealParts
 class KafkaListenersTest {
@@ -71,24 +71,38 @@ class KafkaListenersTest {
     @KafkaListener(topics = "${topic}", groupId = "${topic}.typed", containerFactory = FACTORY)
     static class Typed extends Recording {
         @KafkaHandler
-        void sold(Sale sale) { seen.add(sale); }
+        void sold(Sale sale) {
+            seen.add(sale);
+        }
 
         @KafkaHandler
-        void paid(Paid paid) { seen.add(paid); }
+        void paid(Paid paid) {
+            seen.add(paid);
+        }
     }
 
-    @KafkaListener(topics = "${topic}", groupId = "${topic}.default", containerFactory = FACTORY, containerPostProcessor = "recover")
+    @KafkaListener(
+            topics = "${topic}",
+            groupId = "${topic}.default",
+            containerFactory = FACTORY,
+            containerPostProcessor = "recover")
     static class WithDefault extends Recording {
         @KafkaHandler
-        void paid(Paid paid) { seen.add(paid); }
+        void paid(Paid paid) {
+            seen.add(paid);
+        }
 
         @KafkaHandler(isDefault = true)
-        void other(ConsumerRecord<String, byte[]> record) { seen.add("other " + record.offset()); }
+        void other(ConsumerRecord<String, byte[]> record) {
+            seen.add("other " + record.offset());
+        }
     }
 
     static class Plain extends Recording {
         @KafkaListener(topics = "${topic}", groupId = "${topic}.plain", properties = "auto.offset.reset=earliest")
-        void any(ConsumerRecord<String, String> record) { seen.add(String.valueOf(record.value())); }
+        void any(ConsumerRecord<String, String> record) {
+            seen.add(String.valueOf(record.value()));
+        }
     }
 
     record Counting(TailraceTemplate tailrace, DataSource source, AtomicInteger runs) {
@@ -138,7 +152,13 @@ class KafkaListenersTest {
             send(producer, order(0), "ce_type=sales.paid");
             producer.abortTransaction();
             producer.beginTransaction();
-            send(producer, order(1), "ce_type=sales.placed", "__TypeId__=" + Paid.class.getName(), "id=x", "contentType=?");
+            send(
+                    producer,
+                    order(1),
+                    "ce_type=sales.placed",
+                    "__TypeId__=" + Paid.class.getName(),
+                    "id=x",
+                    "contentType=?");
             send(producer, order(2), "ce_type=sales.placed.v2");
             send(producer, order(3), "ce_type=sales.placed", "ce_eventversion=2");
             send(producer, order(4), "ce_type=sales.shipped");
@@ -162,12 +182,19 @@ class KafkaListenersTest {
                     assertThat(log).hasSize(6);
                     assertThat(String.join("\n", log))
                             .containsSubsequence(
-                                    "no method for sales.shipped", "version = 3", "ce_eventversion is invalid",
-                                    "offset=9, because its payload cannot be read", "no payload", "no event name")
+                                    "no method for sales.shipped",
+                                    "version = 3",
+                                    "ce_eventversion is invalid",
+                                    "offset=9, because its payload cannot be read",
+                                    "no payload",
+                                    "no event name")
                             .doesNotContain("secret");
                     await().atMost(PATIENCE)
-                            .untilAsserted(() -> assertThat(context.getBean(Plain.class).seen).hasSize(12).startsWith(order(0)));
-                    assertThat(context.getBean(KafkaListenerContainerFactory.class)).isSameAs(context.getBean("kafkaListenerContainerFactory"));
+                            .untilAsserted(() -> assertThat(context.getBean(Plain.class).seen)
+                                    .hasSize(12)
+                                    .startsWith(order(0)));
+                    assertThat(context.getBean(KafkaListenerContainerFactory.class))
+                            .isSameAs(context.getBean("kafkaListenerContainerFactory"));
                 });
     }
 
@@ -180,8 +207,9 @@ class KafkaListenersTest {
             send(producer, order(2), "ce_type=sales.paid");
         }
         var listener = new WithDefault();
-        ContainerPostProcessor<String, byte[], AbstractMessageListenerContainer<String, byte[]>> recover = container ->
-                container.setCommonErrorHandler(new DefaultErrorHandler((record, failure) -> listener.seen.add("failed " + record.offset())));
+        ContainerPostProcessor<String, byte[], AbstractMessageListenerContainer<String, byte[]>> recover =
+                container -> container.setCommonErrorHandler(
+                        new DefaultErrorHandler((record, failure) -> listener.seen.add("failed " + record.offset())));
         application(stack)
                 .withBean(JsonMapper.class, JsonMapper::new)
                 .withBean("recover", Object.class, () -> recover)
@@ -227,7 +255,8 @@ class KafkaListenersTest {
 
     @Test
     void refusesListenersThatCannotWork(Stack stack) {
-        application(stack).withBean(Typed.class)
+        application(stack)
+                .withBean(Typed.class)
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining("JSON starter"));
         Map<Class<?>, String> refusals = Map.of(
                 Untyped.class, "Untyped.any would never be called",
@@ -241,7 +270,8 @@ class KafkaListenersTest {
 
     private ApplicationContextRunner application(Stack stack) {
         return new ApplicationContextRunner()
-                .withConfiguration(AutoConfigurations.of(KafkaAutoConfiguration.class, TailraceKafkaAutoConfiguration.class))
+                .withConfiguration(
+                        AutoConfigurations.of(KafkaAutoConfiguration.class, TailraceKafkaAutoConfiguration.class))
                 .withPropertyValues(
                         "topic=" + topic,
                         "spring.kafka.bootstrap-servers=" + stack.bootstrapServers(),
@@ -250,8 +280,14 @@ class KafkaListenersTest {
 
     private void awaitCommit(Stack stack, String group, long offset) {
         try (var admin = stack.admin()) {
-            await().atMost(PATIENCE).until(() -> admin.listConsumerGroupOffsets(topic + "." + group)
-                    .partitionsToOffsetAndMetadata().get().values().stream().anyMatch(committed -> committed.offset() >= offset));
+            await().atMost(PATIENCE)
+                    .until(() -> admin
+                            .listConsumerGroupOffsets(topic + "." + group)
+                            .partitionsToOffsetAndMetadata()
+                            .get()
+                            .values()
+                            .stream()
+                            .anyMatch(committed -> committed.offset() >= offset));
         }
     }
 

@@ -121,7 +121,8 @@ class OutboxListenerTest {
                 }
             };
             assertThatThrownBy(() -> transaction(context)
-                            .executeWithoutResult(status -> TransactionSynchronizationManager.registerSynchronization(callbacks)))
+                            .executeWithoutResult(
+                                    status -> TransactionSynchronizationManager.registerSynchronization(callbacks)))
                     .hasMessageContaining("already ended");
             assertThat(rows(context, "ordering_key")).containsExactly("before");
         });

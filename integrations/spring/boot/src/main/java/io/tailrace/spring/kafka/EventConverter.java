@@ -85,7 +85,9 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
             event = record.value() instanceof byte[] payload ? reader.read(payload, type) : null;
         } catch (IOException | RuntimeException e) {
             throw new Unreadable(
-                    "its payload cannot be read as %s (%s)".formatted(type.getName(), e.getClass().getSimpleName()), e);
+                    "its payload cannot be read as %s (%s)"
+                            .formatted(type.getName(), e.getClass().getSimpleName()),
+                    e);
         }
         if (event == null) {
             throw new Unreadable("it has no payload to read as " + type.getName(), null);

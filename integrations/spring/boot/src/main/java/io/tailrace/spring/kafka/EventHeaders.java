@@ -24,7 +24,9 @@ final class EventHeaders extends SimpleKafkaHeaderMapper {
     @Override
     public void toHeaders(Headers source, Map<String, Object> target) {
         for (Header header : source) {
-            if (header.value() != null && !RESERVED.contains(header.key()) && !header.key().startsWith(KafkaHeaders.PREFIX)) {
+            if (header.value() != null
+                    && !RESERVED.contains(header.key())
+                    && !header.key().startsWith(KafkaHeaders.PREFIX)) {
                 target.put(header.key(), new String(header.value(), UTF_8));
             }
         }
@@ -38,7 +40,8 @@ final class EventHeaders extends SimpleKafkaHeaderMapper {
 
     /** Empty if the name is missing or invalid. */
     static Optional<RowName> name(ConsumerRecord<?, ?> record) {
-        return text(record, HeaderName.CE_TYPE).flatMap(text -> RowName.event(text).name());
+        return text(record, HeaderName.CE_TYPE)
+                .flatMap(text -> RowName.event(text).name());
     }
 
     /** Empty if the version is invalid or contradicts the name. */

@@ -35,7 +35,12 @@ final class EventListenerFactory implements KafkaListenerContainerFactory<Messag
 
     /** With a transaction manager, the container's rollback processor would skip a record after ten attempts. */
     private static final String[] NOT_COPIED = {
-        "messageListener", "ackMode", "asyncAcks", "subBatchPerPartition", "transactionManager", "kafkaAwareTransactionManager"
+        "messageListener",
+        "ackMode",
+        "asyncAcks",
+        "subBatchPerPartition",
+        "transactionManager",
+        "kafkaAwareTransactionManager"
     };
 
     private final ApplicationContext context;
@@ -52,12 +57,16 @@ final class EventListenerFactory implements KafkaListenerContainerFactory<Messag
         String listener = AopUtils.getTargetClass(methods.getBean()).getName();
         checkOptions(listener, endpoint);
         PayloadReader reader = context.getBeanProvider(PayloadReader.class).getIfAvailable(() -> {
-            throw new StartRefused("No JSON mapper is available for " + listener
-                    + ". Add Boot's JSON starter, mark one Jackson mapper bean @Primary, or declare a PayloadReader bean");
+            throw new StartRefused(
+                    "No JSON mapper is available for " + listener
+                            + ". Add Boot's JSON starter, mark one Jackson mapper bean @Primary, or declare a PayloadReader bean");
         });
         var log = new ListenerLog(listener);
         var converter = new EventConverter(
-                new ListenerTypes(methods), reader, context.getBeanProvider(TenantHolder.class).getIfAvailable(), log);
+                new ListenerTypes(methods),
+                reader,
+                context.getBeanProvider(TenantHolder.class).getIfAvailable(),
+                log);
         var factory = copyOfDefaultFactory();
         factory.setRecordMessageConverter(converter);
         factory.setRecordInterceptor(converter);
@@ -67,13 +76,15 @@ final class EventListenerFactory implements KafkaListenerContainerFactory<Messag
 
     private static void checkOptions(String listener, KafkaListenerEndpoint endpoint) {
         if (Boolean.TRUE.equals(endpoint.getBatchListener())) {
-            throw new StartRefused(listener + " asks for batches, but tailraceListeners delivers single events. Remove 'batch'");
+            throw new StartRefused(
+                    listener + " asks for batches, but tailraceListeners delivers single events. Remove 'batch'");
         }
         Properties own = endpoint.getConsumerProperties();
         REQUIRED.forEach((key, value) -> {
             if (own != null && !own.getProperty(key, value).trim().equals(value)) {
-                throw new StartRefused("%s needs %s=%s, or events could be doubled or lost. Remove the key from its properties"
-                        .formatted(listener, key, value));
+                throw new StartRefused(
+                        "%s needs %s=%s, or events could be doubled or lost. Remove the key from its properties"
+                                .formatted(listener, key, value));
             }
         });
     }
@@ -97,14 +108,16 @@ final class EventListenerFactory implements KafkaListenerContainerFactory<Messag
         return factory;
     }
 
-    @SuppressWarnings("unchecked") // Listeners and post-processors add metrics and tracing, whatever the records' types.
+    @SuppressWarnings(
+            "unchecked") // Listeners and post-processors add metrics and tracing, whatever the records' types.
     private static ConsumerFactory<String, byte[]> consumersLike(ConsumerFactory<?, ?> original) {
         Map<String, Object> settings = new HashMap<>(original.getConfigurationProperties());
         settings.putAll(REQUIRED);
         settings.putIfAbsent(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         // Otherwise a listener that starts before the router creates the topic with the broker's defaults.
         settings.putIfAbsent(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
-        var consumers = new DefaultKafkaConsumerFactory<>(settings, new StringDeserializer(), new ByteArrayDeserializer());
+        var consumers =
+                new DefaultKafkaConsumerFactory<>(settings, new StringDeserializer(), new ByteArrayDeserializer());
         var typed = (ConsumerFactory<String, byte[]>) original;
         typed.getListeners().forEach(consumers::addListener);
         typed.getPostProcessors().forEach(consumers::addPostProcessor);

@@ -24,7 +24,8 @@ final class ListenerFailures {
         var delays = new ExponentialBackOff(FIRST_DELAY.toMillis(), 2);
         delays.setMaxInterval(MAX_DELAY.toMillis());
         var handler = new DefaultErrorHandler(
-                (record, failure) -> log.skipped(record, lastingProblem(failure).orElse("it failed too often")), delays);
+                (record, failure) -> log.skipped(record, lastingProblem(failure).orElse("it failed too often")),
+                delays);
         handler.setClassifications(
                 Map.of(EventConverter.Unreadable.class, false, MethodArgumentNotValidException.class, false), true);
         handler.setRetryListeners((record, failure, attempt) -> {

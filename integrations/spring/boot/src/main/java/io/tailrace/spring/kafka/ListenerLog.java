@@ -27,7 +27,8 @@ final class ListenerLog {
         if (reportedNames.add(name)) {
             LOG.log(
                     Level.INFO,
-                    "%s has no method for %s and skips such events, first at %s".formatted(listener, name, place(record)));
+                    "%s has no method for %s and skips such events, first at %s"
+                            .formatted(listener, name, place(record)));
         }
     }
 
@@ -41,7 +42,8 @@ final class ListenerLog {
     void failed(ConsumerRecord<?, ?> record, @Nullable Exception failure, int attempt) {
         LOG.log(
                 Level.WARNING,
-                "%s failed in attempt %d at %s and will try again. Later records wait".formatted(listener, attempt, place(record)),
+                "%s failed in attempt %d at %s and will try again. Later records wait"
+                        .formatted(listener, attempt, place(record)),
                 attempt == 1 ? failure : null);
     }
 

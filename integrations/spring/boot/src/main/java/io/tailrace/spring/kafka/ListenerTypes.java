@@ -44,14 +44,16 @@ final class ListenerTypes {
         String label = method.getDeclaringClass().getName() + "." + method.getName();
         List<Class<?>> events = eventsOf(method);
         if (events.isEmpty()) {
-            throw new StartRefused(label + " would never be called, because none of its parameters is an event. Annotate"
-                    + " the payload's type with @TailraceEvent, or the method with @KafkaHandler(isDefault = true)");
+            throw new StartRefused(
+                    label + " would never be called, because none of its parameters is an event. Annotate"
+                            + " the payload's type with @TailraceEvent, or the method with @KafkaHandler(isDefault = true)");
         }
         for (Class<?> event : events) {
             RowType type = RowType.ofEvent(event);
             if (byName.computeIfAbsent(type.name(), name -> new HashMap<>()).put(type.version(), event) != null) {
-                throw new StartRefused("%s takes version %d of %s, as another method of its listener does. Keep one of them"
-                        .formatted(label, type.version(), type.name()));
+                throw new StartRefused(
+                        "%s takes version %d of %s, as another method of its listener does. Keep one of them"
+                                .formatted(label, type.version(), type.name()));
             }
         }
     }
