@@ -2,6 +2,11 @@ package io.tailrace.migrations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.client.Event;
+import io.tailrace.spring.TailraceTemplate;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.transaction.support.TransactionTemplate;
 import io.tailrace.spring.TailraceDatabase;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -9,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
-import org.flywaydb.core.api.callback.Callback;
+import org.flywaydb.core.Flyway;
+import java.util.Map;
+import org.springframework.core.env.Environment;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -21,10 +28,14 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 @Tag("ci")
 class BootMigrationTest {
     @EnableAutoConfiguration
-    static class OwnCallback {
-        @Bean
-        Callback callback() {
-            return new FlywayCallback();
+    static class OwnFlyway {
+        @Bean(initMethod = "migrate")
+        Flyway flyway(Environment environment) {
+            return Flyway.configure()
+                    .dataSource(environment.getRequiredProperty("spring.datasource.url"), environment.getRequiredProperty("spring.flyway.user"), Shop.PASSWORD)
+                    .callbacks(new FlywayCallback())
+                    .placeholders(Map.of("outbox_schema", "tailrace", "tailrace_namespace", environment.getRequiredProperty("tailrace.namespace")))
+                    .load();
         }
     }
 
@@ -32,6 +43,15 @@ class BootMigrationTest {
         @Bean
         TailraceDatabase database(DataSource dataSource, JdbcTransactionManager manager) {
             return new TailraceDatabase(dataSource, manager);
+        }
+    }
+
+    /** Publishes while the context is refreshed. */
+    static class EarlyWriter extends OwnFlyway {
+        @Bean
+        @Lazy(false)
+        InitializingBean writer(TailraceTemplate tailrace, TransactionTemplate transactions) {
+            return () -> transactions.executeWithoutResult(status -> tailrace.publish(Event.of("shop.started")));
         }
     }
 
@@ -44,11 +64,10 @@ class BootMigrationTest {
     }
 
     @Test
-    void lazyTemplateWaitsForFlyway(Stack stack) throws Exception {
+    void templateWaitsForALazyFlyway(Stack stack) throws Exception {
         Shop shop = new Shop(stack);
-        shop.start(OwnCallback.class, "tailrace.migrate=false", "spring.flyway.enabled=true",
-                "spring.flyway.placeholders.tailrace_namespace=" + stack.namespace()).close();
-        assertThat(shop.captured()).containsExactly("shop.migrated");
+        shop.start(EarlyWriter.class, "tailrace.migrate=false", "spring.datasource.username=" + shop.owner).close();
+        assertThat(shop.captured()).containsExactly("shop.migrated", "shop.started");
     }
 
     @Test
@@ -78,8 +97,7 @@ class BootMigrationTest {
         try {
             shop.start(Shop.Application.class, "tailrace.migrate=false").close();
             assertThat(lines).singleElement().asString().contains("tailrace.migrate=true", "db migrate", "Flyway");
-            shop.start(OwnCallback.class, "tailrace.migrate=false", "spring.flyway.enabled=true",
-                    "spring.flyway.placeholders.tailrace_namespace=" + stack.namespace()).close();
+            shop.start(OwnFlyway.class, "tailrace.migrate=false").close();
             assertThat(lines).hasSize(1);
         } finally {
             log.setFilter(null);

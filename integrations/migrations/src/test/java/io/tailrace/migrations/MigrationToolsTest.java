@@ -10,6 +10,12 @@ import io.tailrace.schema.ReleasedSchema;
 import io.tailrace.schema.Schema;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.io.StringWriter;
 import java.sql.Connection;
 import java.sql.Statement;
@@ -77,12 +83,20 @@ class MigrationToolsTest {
     @EnumSource(names = {"FLYWAY", "LIQUIBASE", "BOOT_FLYWAY"})
     void twoInstancesMigrateAtOnce(Way way, Stack stack) throws Exception {
         Shop shop = new Shop(stack);
+        Logger log = Logger.getLogger("liquibase.lockservice");
+        List<String> logged = new CopyOnWriteArrayList<>();
         FutureTask<?> first;
         FutureTask<?> second;
         try (Connection writer = stack.connect(); Statement statement = writer.createStatement()) {
             statement.execute("BEGIN; SELECT pg_current_xact_id()");
-            first = startUntil(shop, way, "wait_event = 'transactionid'");
-            second = startUntil(shop, way, way == Way.LIQUIBASE ? "state = 'idle in transaction' AND query LIKE '%changeloglock%'" : "wait_event = 'advisory'");
+            first = startUntil(() -> shop.migrate(way), () -> waitsFor(shop, "transactionid"));
+            log.setLevel(Level.INFO);
+            log.setFilter(line -> logged.add(line.getMessage()));
+            second = way == Way.LIQUIBASE
+                    ? startUntil(shop::migrateWithAnotherLiquibase, () -> logged.toString().contains("Waiting for changelog lock"))
+                    : startUntil(() -> shop.migrate(way), () -> waitsFor(shop, "advisory"));
+        } finally {
+            log.setFilter(null);
         }
         first.get();
         second.get();
@@ -167,16 +181,15 @@ class MigrationToolsTest {
         shop.as(shop.app).execute("SELECT tailrace.begin_delivery('a', gen_random_uuid())");
     }
 
-    private static FutureTask<?> startUntil(Shop shop, Way way, String session) {
-        FutureTask<?> task = new FutureTask<>(() -> {
-            shop.migrate(way);
-            return way;
-        });
-        // Liquibase keeps its state in inheritable thread locals.
-        new Thread(null, task, "instance", 0, false).start();
-        await().atMost(Duration.ofMinutes(1)).until(() -> task.isDone()
-                || !shop.query("SELECT pid FROM pg_stat_activity WHERE usename = current_user AND " + session).isEmpty());
+    private static FutureTask<?> startUntil(ThrowingCallable instance, Callable<Boolean> waits) {
+        FutureTask<?> task = new FutureTask<>(() -> assertThatCode(instance).doesNotThrowAnyException(), true);
+        new Thread(task, "instance").start();
+        await().atMost(Duration.ofMinutes(1)).until(() -> task.isDone() || waits.call());
         return task;
+    }
+
+    private static boolean waitsFor(Shop shop, String lock) {
+        return shop.query("SELECT wait_event FROM pg_stat_activity WHERE usename = current_user").contains(lock);
     }
 
     private static void assertCurrent(Stack stack) throws Exception {

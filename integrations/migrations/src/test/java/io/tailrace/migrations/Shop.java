@@ -4,6 +4,13 @@ import io.tailrace.contract.name.Namespace;
 import io.tailrace.schema.Ownership;
 import io.tailrace.spring.TailraceTemplate;
 import io.tailrace.testkit.Stack;
+import java.io.File;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.util.ArrayList;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
@@ -83,9 +90,28 @@ final class Shop {
         return Flyway.configure().dataSource(dataSource(owner)).callbacks("io.tailrace.migrations.FlywayCallback").placeholders(settings);
     }
 
+    /** Uses a class loader of its own, because Liquibase keeps the state of a run in static fields. */
+    void migrateWithAnotherLiquibase() throws Exception {
+        List<URL> path = new ArrayList<>();
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            path.add(Path.of(entry).toUri().toURL());
+        }
+        try (URLClassLoader loader = new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+                Connection connection = dataSource(owner).getConnection()) {
+            Thread.currentThread().setContextClassLoader(loader);
+            Method create = loader.loadClass(Shop.class.getName()).getDeclaredMethod("liquibase", Connection.class, Map.class);
+            create.setAccessible(true);
+            create.getReturnType().getMethod("update").invoke(create.invoke(null, connection, settings));
+        }
+    }
+
     Liquibase liquibase() throws Exception {
+        return liquibase(dataSource(owner).getConnection(), settings);
+    }
+
+    private static Liquibase liquibase(Connection connection, Map<String, String> settings) throws Exception {
         Liquibase liquibase = new Liquibase("db/changelog/with-tailrace.yaml", new ClassLoaderResourceAccessor(),
-                new JdbcConnection(dataSource(owner).getConnection()));
+                new JdbcConnection(connection));
         settings.forEach(liquibase::setChangeLogParameter);
         return liquibase;
     }

@@ -1,6 +1,8 @@
 package io.tailrace.spring;
 
 import io.tailrace.schema.SchemaUpdate;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import liquibase.integration.spring.SpringLiquibase;
 import org.flywaydb.core.api.callback.Callback;
 import org.flywaydb.core.api.callback.Context;
@@ -67,29 +69,23 @@ public class TailraceMigrationAutoConfiguration {
     @ConditionalOnClass(Callback.class)
     @ConditionalOnProperty(MIGRATE)
     static class WithFlyway {
+        /** A class would have bridge methods with a type that the Flyway of Boot 3.5 lacks, so Spring could not inspect it. */
         @Bean
         Callback tailraceFlywayCallback(SpringMigration migration) {
-            return new Callback() {
-                @Override
-                public boolean supports(Event event, Context context) {
-                    return event == Event.BEFORE_MIGRATE;
-                }
-
-                @Override
-                public boolean canHandleInTransaction(Event event, Context context) {
-                    return false;
-                }
-
-                @Override
-                public void handle(Event event, Context context) {
+            InvocationHandler methods = (proxy, method, arguments) -> switch (method.getName()) {
+                case "supports" -> arguments[0] == Event.BEFORE_MIGRATE;
+                case "canHandleInTransaction" -> false;
+                case "handle" -> {
+                    Context context = (Context) arguments[1];
                     migration.runForTool(context.getConfiguration().getDataSource(), context.getConnection());
+                    yield true;
                 }
-
-                @Override
-                public String getCallbackName() {
-                    return "Tailrace";
-                }
+                case "getCallbackName", "toString" -> "Tailrace";
+                case "equals" -> proxy == arguments[0];
+                case "hashCode" -> System.identityHashCode(proxy);
+                default -> InvocationHandler.invokeDefault(proxy, method, arguments);
             };
+            return (Callback) Proxy.newProxyInstance(Callback.class.getClassLoader(), new Class<?>[] {Callback.class}, methods);
         }
     }
 
