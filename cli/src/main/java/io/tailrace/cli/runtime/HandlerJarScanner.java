@@ -1,10 +1,10 @@
 package io.tailrace.cli.runtime;
 
-import io.tailrace.executor.method.AnnotatedHandlers;
-import io.tailrace.executor.method.AnnotatedMethod;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.method.AnnotatedHandlers;
+import io.tailrace.executor.method.AnnotatedMethod;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,7 +31,8 @@ final class HandlerJarScanner {
 
     private static final String API_PACKAGE_PATH =
             CommandHandler.class.getPackageName().replace('.', '/');
-    private static final String ANNOTATIONS_PATH = AnnotatedHandlers.class.getPackageName().replace('.', '/');
+    private static final String ANNOTATIONS_PATH =
+            AnnotatedHandlers.class.getPackageName().replace('.', '/');
 
     /** The major version of a class file minus its Java release. */
     private static final int VERSION_OFFSET = 44;
@@ -92,7 +93,7 @@ final class HandlerJarScanner {
             byte[] bytes = Files.readAllBytes(root.resolve(file));
             String name = file.substring(0, file.lastIndexOf('.')).replace('/', '.');
             String text = new String(bytes, StandardCharsets.ISO_8859_1);
-boolean usesApi = text.contains(API_PACKAGE_PATH) || text.contains(ANNOTATIONS_PATH);
+            boolean usesApi = text.contains(API_PACKAGE_PATH) || text.contains(ANNOTATIONS_PATH);
             int release = bytes.length < 8 ? 0 : ByteBuffer.wrap(bytes).getShort(6) - VERSION_OFFSET;
             int runtimeRelease = Runtime.version().feature();
             if (release > runtimeRelease) {
@@ -121,10 +122,13 @@ boolean usesApi = text.contains(API_PACKAGE_PATH) || text.contains(ANNOTATIONS_P
             if (Modifier.isAbstract(type.getModifiers()) || (hasHandlers && !isProvider)) {
                 return Optional.empty();
             }
-            if (!AnnotatedHandlers.class.isAssignableFrom(type) && !AnnotatedMethod.of(type).isEmpty()) {
-return Optional.of("%s has annotated methods; let it implement AnnotatedHandlers, and add its name to META-INF/services/%s".formatted(name, AnnotatedHandlers.class.getName()));
-}
-return Stream.of(CommandHandler.class, EventHandler.class, AnnotatedHandlers.class)
+            if (!AnnotatedHandlers.class.isAssignableFrom(type)
+                    && !AnnotatedMethod.of(type).isEmpty()) {
+                return Optional.of(
+                        "%s has annotated methods; let it implement AnnotatedHandlers, and add its name to META-INF/services/%s"
+                                .formatted(name, AnnotatedHandlers.class.getName()));
+            }
+            return Stream.of(CommandHandler.class, EventHandler.class, AnnotatedHandlers.class)
                     .filter(service -> service.isAssignableFrom(type))
                     .findFirst()
                     .map(service ->

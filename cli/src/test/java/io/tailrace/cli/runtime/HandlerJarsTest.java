@@ -1,6 +1,5 @@
 package io.tailrace.cli.runtime;
 
-import io.tailrace.executor.method.AnnotatedHandlers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +9,7 @@ import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.method.AnnotatedHandlers;
 import io.tailrace.executor.payload.Jackson2Codec;
 import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;

@@ -116,8 +116,8 @@ public final class EventHandlers {
         String className = MethodAdapter.describe(handler);
         String subscription = handler.subscription();
         if (!Topics.isSubscriptionName(subscription)) {
-            throw new IllegalArgumentException(
-                    "%s declares '%s', which is not a valid subscription name: %s".formatted(className, subscription, Topics.SUBSCRIPTION_NAME_RULE));
+            throw new IllegalArgumentException("%s declares '%s', which is not a valid subscription name: %s"
+                    .formatted(className, subscription, Topics.SUBSCRIPTION_NAME_RULE));
         }
         Set<String> patterns = Set.copyOf(handler.events());
         if (patterns.isEmpty()) {
@@ -133,7 +133,8 @@ public final class EventHandlers {
                 if (other.overlaps(versioned)) {
                     throw new IllegalArgumentException(
                             "both %s and %s handle '%s' for subscription %s; remove the pattern from one of them"
-                                    .formatted(MethodAdapter.describe(other.handler()), className, pattern, subscription));
+                                    .formatted(
+                                            MethodAdapter.describe(other.handler()), className, pattern, subscription));
                 }
             }
             registered.add(versioned);
@@ -155,7 +156,11 @@ public final class EventHandlers {
                         && (covers(pattern, added, otherPattern) || covers(otherPattern, other, pattern))) {
                     throw new IllegalArgumentException(
                             "both %s and %s match '%s' in subscription %s, and only one would run; give each its own subscription"
-                                    .formatted(MethodAdapter.describe(other.handler()), MethodAdapter.describe(added.handler()), pattern, subscription));
+                                    .formatted(
+                                            MethodAdapter.describe(other.handler()),
+                                            MethodAdapter.describe(added.handler()),
+                                            pattern,
+                                            subscription));
                 }
             }
         });
@@ -166,7 +171,8 @@ public final class EventHandlers {
         return new RoutePattern(narrower)
                 .exactName()
                 .filter(name -> name.suffixVersion().isPresent() && !pattern.equals(narrower))
-                .map(name -> wide.includes(name.unversioned()) && handler.accepts(name.suffixVersion().getAsInt()))
+                .map(name -> wide.includes(name.unversioned())
+                        && handler.accepts(name.suffixVersion().getAsInt()))
                 .orElseGet(() -> wide.includes(narrower));
     }
 

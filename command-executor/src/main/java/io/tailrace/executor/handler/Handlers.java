@@ -3,7 +3,6 @@ package io.tailrace.executor.handler;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.schedule.Schedule;
-import io.tailrace.executor.method.AnnotatedHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -307,7 +306,9 @@ public final class Handlers {
         /** Records a span for each attempt, each write through a handler's context, and each webhook request. */
         public Builder tracing(Tracing spans) {
             tracing = spans;
-            runInterceptors = runInterceptors.stream().filter(each -> !(each instanceof RunTracing)).toList();
+            runInterceptors = runInterceptors.stream()
+                    .filter(each -> !(each instanceof RunTracing))
+                    .toList();
             return aroundRuns(new RunTracing(spans));
         }
 
@@ -319,22 +320,8 @@ public final class Handlers {
 
         /** Adds the handlers, interceptors, upcasters and the {@link PayloadCodec} that {@link ServiceLoader} finds with a class loader. */
         public Builder addDiscovered(ClassLoader loader) {
-            ServiceLoader.load(CommandHandler.class, loader).forEach(this::add);
-            ServiceLoader.load(EventHandler.class, loader).forEach(this::add);
-            MethodRegistrar.addAll(this, ServiceLoader.load(AnnotatedHandlers.class, loader));
-            ServiceLoader.load(CommandInterceptor.class, loader).forEach(this::add);
-            ServiceLoader.load(EventInterceptor.class, loader).forEach(this::add);
-            ServiceLoader.load(RunInterceptor.class, loader).forEach(this::aroundRuns);
-            ServiceLoader.load(Upcaster.class, loader).forEach(this::add);
-            List<PayloadCodec> codecs = new ArrayList<>();
-            ServiceLoader.load(PayloadCodec.class, loader).forEach(codecs::add);
-            if (codecs.size() > 1) {
-                throw new IllegalArgumentException("both %s and %s are declared as PayloadCodec; keep one of them"
-                        .formatted(classOf(codecs.get(0)), classOf(codecs.get(1))));
-            }
-            if (codec == null && !codecs.isEmpty()) {
-                codec = codecs.get(0);
-            }
+            Discovery.addTo(this, loader);
+            Discovery.codec(loader).filter(found -> codec == null).ifPresent(this::payloadCodec);
             return this;
         }
 

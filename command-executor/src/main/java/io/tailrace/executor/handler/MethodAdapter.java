@@ -17,28 +17,38 @@ interface MethodAdapter extends MethodHandler {
 
     /** Names a registered object in a message: by its annotated method, or else by its class. */
     static String describe(Object owner) {
-        return owner instanceof MethodAdapter adapter ? adapter.target().declared.toString() : owner.getClass().getName();
+        return owner instanceof MethodAdapter adapter
+                ? adapter.target().declared.toString()
+                : owner.getClass().getName();
     }
 
-record ForCommand(MethodCall target, Set<String> names, Optional<Versions> versions, Set<String> roles) implements MethodAdapter, CommandHandler {
-@Override
-public Result handle(CommandContext row) throws Exception {
-return target.invoke(row);
-}
-}
+    record ForCommand(MethodCall target, Set<String> names, Optional<Versions> versions, Set<String> roles)
+            implements MethodAdapter, CommandHandler {
+        @Override
+        public Result handle(CommandContext row) throws Exception {
+            return target.invoke(row);
+        }
+    }
 
-record ForExternal(MethodCall target, Set<String> names, Optional<Versions> versions, Set<String> roles, Optional<Duration> timeout) implements MethodAdapter, ExternalHandler {
-@Override
-public Result call(ExternalContext row) throws Exception {
-return target.invoke(row);
-}
-}
+    record ForExternal(
+            MethodCall target,
+            Set<String> names,
+            Optional<Versions> versions,
+            Set<String> roles,
+            Optional<Duration> timeout)
+            implements MethodAdapter, ExternalHandler {
+        @Override
+        public Result call(ExternalContext row) throws Exception {
+            return target.invoke(row);
+        }
+    }
 
-record ForEvent(MethodCall target, String subscription, Set<String> events, Optional<Versions> versions, Set<String> roles) implements MethodAdapter, EventHandler {
-@Override
-public Result handle(EventContext row) throws Exception {
-return target.invoke(row);
-}
-}
-
+    record ForEvent(
+            MethodCall target, String subscription, Set<String> events, Optional<Versions> versions, Set<String> roles)
+            implements MethodAdapter, EventHandler {
+        @Override
+        public Result handle(EventContext row) throws Exception {
+            return target.invoke(row);
+        }
+    }
 }

@@ -44,11 +44,17 @@ final class MethodCall {
         this.invocable = invocable;
         Method method = declared.method();
         returnsResult = Result.class.isAssignableFrom(method.getReturnType());
-        require((method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC)) == 0, "a handler cannot be private or static; remove that modifier");
-        require(Stream.of(method.getParameterTypes()).noneMatch(type -> type.getName().equals("kotlin.coroutines.Continuation")),
+        require(
+                (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC)) == 0,
+                "a handler cannot be private or static; remove that modifier");
+        require(
+                Stream.of(method.getParameterTypes())
+                        .noneMatch(type -> type.getName().equals("kotlin.coroutines.Continuation")),
                 "a handler must finish on its own thread; replace suspend with runBlocking");
-        require(returnsResult || NO_VALUE.contains(method.getReturnType().getName()),
-                "the returned %s would be ignored; finish the work in the method, and return void or Result".formatted(method.getReturnType().getSimpleName()));
+        require(
+                returnsResult || NO_VALUE.contains(method.getReturnType().getName()),
+                "the returned %s would be ignored; finish the work in the method, and return void or Result"
+                        .formatted(method.getReturnType().getSimpleName()));
         require(invocable.trySetAccessible(), "the method is not accessible; open its package in module-info.java");
         for (Type parameter : declared.parameters()) {
             arguments.add(argument(classOf(parameter)));
@@ -75,7 +81,8 @@ final class MethodCall {
             returned = invocable.invoke(receiver, values.toArray());
         } catch (InvocationTargetException e) {
             // A proxy wraps the checked exceptions that a method does not declare, as is usual in Kotlin.
-            Throwable thrown = e.getCause() instanceof UndeclaredThrowableException wrapper ? wrapper.getCause() : e.getCause();
+            Throwable thrown =
+                    e.getCause() instanceof UndeclaredThrowableException wrapper ? wrapper.getCause() : e.getCause();
             if (thrown instanceof Error error) {
                 throw error;
             }
@@ -93,20 +100,30 @@ final class MethodCall {
     private Argument argument(Class<?> type) {
         if (RowContext.class.isAssignableFrom(type)) {
             Class<?> context = declared.annotation() instanceof OnEvent ? EventContext.class : CommandContext.class;
-            require(type.isAssignableFrom(context), "its rows have no %s; use %s".formatted(type.getSimpleName(), context.getSimpleName()));
+            require(
+                    type.isAssignableFrom(context),
+                    "its rows have no %s; use %s".formatted(type.getSimpleName(), context.getSimpleName()));
             return row -> row;
         }
         if (type == Connection.class) {
-            require(!declared.isExternal(), "an external handler has no Connection; remove the parameter or external = true");
+            require(
+                    !declared.isExternal(),
+                    "an external handler has no Connection; remove the parameter or external = true");
             return row -> ((TransactionContext) row).connection();
         }
         if (declared.annotation() instanceof Recurring) {
-            require(type == Instant.class, "a recurring method has no payload; remove the parameter " + type.getSimpleName());
+            require(
+                    type == Instant.class,
+                    "a recurring method has no payload; remove the parameter " + type.getSimpleName());
             return row -> Occurrence.from(row.headers())
-                    .orElseThrow(() -> new CommandRejected("no schedule inserted this command, so it has no due time; use tailrace schedules run-now"))
+                    .orElseThrow(() -> new CommandRejected(
+                            "no schedule inserted this command, so it has no due time; use tailrace schedules run-now"))
                     .dueAt();
         }
-        require(payloadType == null, "a handler takes one payload, a context and a Connection; remove the parameter " + type.getSimpleName());
+        require(
+                payloadType == null,
+                "a handler takes one payload, a context and a Connection; remove the parameter "
+                        + type.getSimpleName());
         payloadType = type;
         return row -> row.payloadAs(type);
     }
@@ -116,8 +133,10 @@ final class MethodCall {
         if (type instanceof Class<?> plain) {
             return MethodType.methodType(plain).wrap().returnType();
         }
-        require(type.getTypeName().matches("java.util.Map<java.lang.String, (java.lang.Object|\\?)>"),
-                "the generic payload type %s cannot be read; use a record, an array or Map<String, Object>".formatted(type.getTypeName()));
+        require(
+                type.getTypeName().matches("java.util.Map<java.lang.String, (java.lang.Object|\\?)>"),
+                "the generic payload type %s cannot be read; use a record, an array or Map<String, Object>"
+                        .formatted(type.getTypeName()));
         return Map.class;
     }
 }

@@ -1,6 +1,7 @@
 package io.tailrace.executor.handler;
 
 import static io.tailrace.executor.handler.MethodCall.require;
+
 import io.tailrace.client.RowType;
 import io.tailrace.contract.config.SettingValues;
 import io.tailrace.contract.schedule.Schedule;
@@ -47,7 +48,8 @@ public final class MethodRegistrar {
         for (Object owner : owners) {
             List<AnnotatedMethod> methods = AnnotatedMethod.of(owner.getClass());
             if (methods.isEmpty()) {
-                registrar.problems.add(owner.getClass().getName() + " has no method with @OnCommand, @OnEvent or @Recurring");
+                registrar.problems.add(
+                        owner.getClass().getName() + " has no method with @OnCommand, @OnEvent or @Recurring");
             }
             methods.forEach(method -> registrar.add(method, owner, method::method));
         }
@@ -87,7 +89,12 @@ public final class MethodRegistrar {
         Set<String> names = names(on.name(), type, "@TailraceCommand, or set name");
         handlers.add(commandHandler(call, names, versions(type, on.fromVersion()), texts(on.roles()), on.timeout()));
         names.forEach(name -> declareCommandRetry(name, on.retry()));
-        declareLimit(names.iterator().next(), on.rate(), on.maxRunning(), on.perTenant(), Map.of("commands", List.copyOf(names)));
+        declareLimit(
+                names.iterator().next(),
+                on.rate(),
+                on.maxRunning(),
+                on.perTenant(),
+                Map.of("commands", List.copyOf(names)));
     }
 
     private void addEvent(MethodCall call, OnEvent on) {
@@ -95,12 +102,17 @@ public final class MethodRegistrar {
         require(type.map(RowType::isEvent).orElse(true), "its payload is a command; use @OnCommand");
         Set<String> events = names(on.events(), type, "@TailraceEvent, or set events");
         String subscription = placeholders.apply(on.subscription());
-        handlers.add(new MethodAdapter.ForEvent(call, subscription, events, versions(type, on.fromVersion()), texts(on.roles())));
+        handlers.add(new MethodAdapter.ForEvent(
+                call, subscription, events, versions(type, on.fromVersion()), texts(on.roles())));
         List<String> section = List.of("subscriptions", subscription);
         declare(section, "from", choice("from", on.from(), "earliest", "latest"));
         declare(section, "workers", count("workers", on.workers()));
         declareRetry(section, List.of("subscriptions", subscription, "retry"), on.retry());
-        declareLimit(subscription + "-" + events.iterator().next(), on.rate(), on.maxRunning(), on.perTenant(),
+        declareLimit(
+                subscription + "-" + events.iterator().next(),
+                on.rate(),
+                on.maxRunning(),
+                on.perTenant(),
                 Map.of("subscription", subscription, "events", List.copyOf(events)));
     }
 
@@ -110,27 +122,44 @@ public final class MethodRegistrar {
         declareCommandRetry(name, on.retry());
         Optional<String> cron = text(on.cron());
         if (!cron.equals(Optional.of("-"))) {
-            Schedule schedule = new ScheduleColumns(name.replace('.', '-'), name, cron, duration("every", on.every()), text(on.zone()),
-                    text(on.key()), Optional.empty(), text(on.tenantId()), on.missed(), on.overlap()).parse();
+            Schedule schedule = new ScheduleColumns(
+                            name.replace('.', '-'),
+                            name,
+                            cron,
+                            duration("every", on.every()),
+                            text(on.zone()),
+                            text(on.key()),
+                            Optional.empty(),
+                            text(on.tenantId()),
+                            on.missed(),
+                            on.overlap())
+                    .parse();
             handlers.add(text(on.source()).map(schedule::source).orElse(schedule));
         }
     }
 
-    private CommandHandler commandHandler(MethodCall call, Set<String> names, Optional<Versions> versions, Set<String> roles, String timeout) {
+    private CommandHandler commandHandler(
+            MethodCall call, Set<String> names, Optional<Versions> versions, Set<String> roles, String timeout) {
         if (call.declared.isExternal()) {
             return new MethodAdapter.ForExternal(call, names, versions, roles, duration("timeout", timeout));
         }
-        require(text(timeout).isEmpty(), "only an external handler has its own timeout; set external = true, or executor.handler-timeout");
+        require(
+                text(timeout).isEmpty(),
+                "only an external handler has its own timeout; set external = true, or executor.handler-timeout");
         return new MethodAdapter.ForCommand(call, names, versions, roles);
     }
 
     private Set<String> names(String[] given, Optional<RowType> type, String fix) {
-        require(given.length > 0 || type.isPresent(), "it does not say what it handles; give it a parameter whose type has " + fix);
+        require(
+                given.length > 0 || type.isPresent(),
+                "it does not say what it handles; give it a parameter whose type has " + fix);
         return given.length > 0 ? texts(given) : Set.of(type.orElseThrow().name());
     }
 
     private static Optional<Versions> versions(Optional<RowType> type, int from) {
-        require(from == 0 || type.isPresent(), "fromVersion needs a payload type with @TailraceCommand or @TailraceEvent");
+        require(
+                from == 0 || type.isPresent(),
+                "fromVersion needs a payload type with @TailraceCommand or @TailraceEvent");
         return type.map(RowType::version).map(version -> Versions.between(from == 0 ? version : from, version));
     }
 
@@ -153,7 +182,10 @@ public final class MethodRegistrar {
         }
         List<String> section = List.of("limits", limitName(name));
         scope.forEach((key, value) -> declare(section, key, Optional.of(value)));
-        declare(section, "rate", text(rate).map(given -> SettingValues.rate(given).toString()));
+        declare(
+                section,
+                "rate",
+                text(rate).map(given -> SettingValues.rate(given).toString()));
         declare(section, "max-running", count("maxRunning", maxRunning));
         declare(section, "per", perTenant ? Optional.of("tenant") : Optional.empty());
     }
@@ -161,11 +193,14 @@ public final class MethodRegistrar {
     /** Executors share a limit's permits by this name, so it must not change between releases. */
     private static String limitName(String rowName) {
         String name = rowName.toLowerCase(Locale.ROOT).replace('.', '-').replace("*", "all");
-        return name.length() <= MAX_LIMIT_NAME ? name : "%s-%08x".formatted(name.substring(0, MAX_LIMIT_NAME - 9), rowName.hashCode());
+        return name.length() <= MAX_LIMIT_NAME
+                ? name
+                : "%s-%08x".formatted(name.substring(0, MAX_LIMIT_NAME - 9), rowName.hashCode());
     }
 
     private void declare(List<String> section, String key, Optional<?> value) {
-        value.ifPresent(given -> handlers.declare(Stream.concat(section.stream(), Stream.of(key)).toList(), given));
+        value.ifPresent(given ->
+                handlers.declare(Stream.concat(section.stream(), Stream.of(key)).toList(), given));
     }
 
     private Optional<String> text(String attribute) {
@@ -173,7 +208,8 @@ public final class MethodRegistrar {
     }
 
     private Set<String> texts(String[] attribute) {
-        return Collections.unmodifiableSet(new LinkedHashSet<>(Stream.of(attribute).map(placeholders).toList()));
+        return Collections.unmodifiableSet(
+                new LinkedHashSet<>(Stream.of(attribute).map(placeholders).toList()));
     }
 
     private Optional<Duration> duration(String name, String attribute) {

@@ -15,8 +15,9 @@ public interface PayloadCodec {
 
     /** Writes a typed event or command as JSON, for a handler's {@code outbox()} and {@code commands()}. */
     default String write(Object payload) throws IOException {
-        throw new UnsupportedOperationException("%s cannot write %s; create the codec from a mapper, or override its method write"
-                .formatted(getClass().getName(), payload.getClass().getName()));
+        throw new UnsupportedOperationException(
+                "%s cannot write %s; create the codec from a mapper, or override its method write"
+                        .formatted(getClass().getName(), payload.getClass().getName()));
     }
 
     /** Locates a failure of {@link #read}. The exception's message is never shown, because it may quote the payload. */

@@ -25,7 +25,9 @@ public record AnnotatedMethod(Class<?> owner, Method method, Annotation annotati
     /** Returns one entry for each annotation, sorted by the method's name. An override's annotations replace the inherited ones. */
     public static List<AnnotatedMethod> of(Class<?> owner) {
         List<Class<?>> types = hierarchy(owner);
-        if (types.stream().flatMap(AnnotatedMethod::written).allMatch(method -> annotations(method).isEmpty())) {
+        if (types.stream()
+                .flatMap(AnnotatedMethod::written)
+                .allMatch(method -> annotations(method).isEmpty())) {
             return List.of();
         }
         Map<Type, Type> arguments = typeArguments(types);
@@ -93,7 +95,9 @@ public record AnnotatedMethod(Class<?> owner, Method method, Annotation annotati
     private static Map<Type, Type> typeArguments(List<Class<?>> types) {
         Map<Type, Type> arguments = new HashMap<>();
         for (Class<?> type : types) {
-            for (Type parent : Stream.concat(Stream.ofNullable(type.getGenericSuperclass()), Stream.of(type.getGenericInterfaces())).toList()) {
+            for (Type parent : Stream.concat(
+                            Stream.ofNullable(type.getGenericSuperclass()), Stream.of(type.getGenericInterfaces()))
+                    .toList()) {
                 if (parent instanceof ParameterizedType generic) {
                     Type[] variables = ((Class<?>) generic.getRawType()).getTypeParameters();
                     Type[] values = generic.getActualTypeArguments();

@@ -40,5 +40,4 @@ public @interface OnCommand {
 
     /** The retry policy of these commands. */
     Retry retry() default @Retry;
-
 }

@@ -43,5 +43,4 @@ public @interface OnEvent {
 
     /** The retry policy of the whole subscription. */
     Retry retry() default @Retry;
-
 }

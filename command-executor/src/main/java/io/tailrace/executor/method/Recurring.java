@@ -50,5 +50,4 @@ public @interface Recurring {
 
     /** The retry policy of each run. */
     Retry retry() default @Retry;
-
 }

@@ -21,5 +21,4 @@ public @interface Retry {
 
     /** Whether later rows of the key then {@code continue}, or wait for an operator: {@code halt-key}. */
     String onDeadLetter() default "";
-
 }

@@ -1,8 +1,8 @@
 package io.tailrace.executor.payload;
 
-import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.PayloadCodec.Mismatch;
 import io.tailrace.executor.handler.PayloadUnreadable;
@@ -16,7 +16,10 @@ import java.util.Objects;
  */
 public final class Payloads {
 
-    static final ObjectMapper JSON = new ObjectMapper().findAndRegisterModules().disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS, SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
+    static final ObjectMapper JSON = new ObjectMapper()
+            .findAndRegisterModules()
+            .disable(
+                    SerializationFeature.WRITE_DATES_AS_TIMESTAMPS, SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
 
     /** The codec of applications that register none. */
     public static final PayloadCodec DEFAULT_CODEC = new Jackson2Codec(JSON);

@@ -17,7 +17,8 @@ final class KeyReader {
     private KeyReader(Class<?> type, String name, AccessibleObject member) {
         this.label = "the @OrderingKey " + type.getName() + "." + name;
         this.member = member;
-        if (member instanceof Method method && (method.getParameterCount() > 0 || method.getReturnType() == void.class)) {
+        if (member instanceof Method method
+                && (method.getParameterCount() > 0 || method.getReturnType() == void.class)) {
             throw new IllegalArgumentException(label + " must have no parameters and return the key");
         }
         if (!member.trySetAccessible()) {
@@ -29,8 +30,9 @@ final class KeyReader {
         Map<String, AccessibleObject> members = new TreeMap<>();
         collect(type, members);
         if (members.size() > 1) {
-            throw new IllegalArgumentException("%s has @OrderingKey on %s; keep one, or annotate a method that combines them"
-                    .formatted(type.getName(), String.join(" and ", members.keySet())));
+            throw new IllegalArgumentException(
+                    "%s has @OrderingKey on %s; keep one, or annotate a method that combines them"
+                            .formatted(type.getName(), String.join(" and ", members.keySet())));
         }
         return members.entrySet().stream().findFirst().map(only -> new KeyReader(type, only.getKey(), only.getValue()));
     }

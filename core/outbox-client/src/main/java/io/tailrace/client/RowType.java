@@ -13,7 +13,8 @@ public final class RowType {
             TailraceEvent event = type.getAnnotation(TailraceEvent.class);
             TailraceCommand command = type.getAnnotation(TailraceCommand.class);
             if (event != null && command != null) {
-                throw new IllegalArgumentException(type.getName() + " has both @TailraceEvent and @TailraceCommand; keep one");
+                throw new IllegalArgumentException(
+                        type.getName() + " has both @TailraceEvent and @TailraceCommand; keep one");
             }
             if (event != null) {
                 return Optional.of(new RowType(type, true, event.value(), event.version()));
@@ -29,14 +30,19 @@ public final class RowType {
 
     private RowType(Class<?> type, boolean event, String name, int version) {
         RowName parsed = (event ? RowName.event(name) : RowName.command(name)).match(valid -> valid, problem -> {
-            throw new IllegalArgumentException("%s declares the invalid name '%s': %s".formatted(type.getName(), name, problem));
+            throw new IllegalArgumentException(
+                    "%s declares the invalid name '%s': %s".formatted(type.getName(), name, problem));
         });
         if (parsed.suffixVersion().isPresent()) {
             throw new IllegalArgumentException("%s has a version in its name; write (value = \"%s\", version = %d)"
-                    .formatted(type.getName(), parsed.unversioned(), parsed.suffixVersion().getAsInt()));
+                    .formatted(
+                            type.getName(),
+                            parsed.unversioned(),
+                            parsed.suffixVersion().getAsInt()));
         }
         if (version < 1) {
-            throw new IllegalArgumentException("%s declares version %d; versions begin at 1".formatted(type.getName(), version));
+            throw new IllegalArgumentException(
+                    "%s declares version %d; versions begin at 1".formatted(type.getName(), version));
         }
         this.event = event;
         this.name = name;
@@ -60,7 +66,9 @@ public final class RowType {
 
     /** Like {@link #find}, but throws unless the type is a command. */
     public static RowType ofCommand(Class<?> type) {
-        return find(type).filter(found -> !found.event).orElseThrow(() -> wrongType(type, "a command", "@TailraceCommand"));
+        return find(type)
+                .filter(found -> !found.event)
+                .orElseThrow(() -> wrongType(type, "a command", "@TailraceCommand"));
     }
 
     /** Converts an object with {@link TailraceEvent}. An {@link Event} is returned as it is. */

@@ -2,13 +2,15 @@ package io.tailrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class RowTypeTest {
-    private static final TailraceClient CLIENT = TailraceClient.builder().json(payload -> "{}").build();
+    private static final TailraceClient CLIENT =
+            TailraceClient.builder().json(payload -> "{}").build();
 
     @TailraceEvent(value = "sales.placed", version = 2)
     record Placed(@OrderingKey long order) {}
@@ -36,9 +38,13 @@ class RowTypeTest {
         @TailraceCommand("sweep")
         record Sweep() {}
 
-        assertThat(CLIENT.outbox().event(new Placed(7))).isEqualTo(Event.of("sales.placed").version(2).key("7").json("{}"));
-        assertThat(Stream.of(new Ship(), new Greet("c"), new Sweep()).map(CLIENT.commands()::command)).containsExactly(
-                Command.of("ship.v3").key("inherited").json("{}"), Command.of("greet").key("c").json("{}"), Command.of("sweep").json("{}"));
+        assertThat(CLIENT.outbox().event(new Placed(7)))
+                .isEqualTo(Event.of("sales.placed").version(2).key("7").json("{}"));
+        assertThat(Stream.of(new Ship(), new Greet("c"), new Sweep()).map(CLIENT.commands()::command))
+                .containsExactly(
+                        Command.of("ship.v3").key("inherited").json("{}"),
+                        Command.of("greet").key("c").json("{}"),
+                        Command.of("sweep").json("{}"));
     }
 
     @Test
@@ -68,10 +74,12 @@ class RowTypeTest {
         assertRefused(new Ship() {}, "annotate it with @TailraceCommand");
         assertRefused(new Remind(null), "order is null");
         assertRefused(new Remind(new byte[1]), "no toString()");
-        assertThatThrownBy(() -> TailraceClient.create().commands().command(new Ship())).hasMessageContaining(".json(mapper");
+        assertThatThrownBy(() -> TailraceClient.create().commands().command(new Ship()))
+                .hasMessageContaining(".json(mapper");
     }
 
     private static void assertRefused(Object command, String problem) {
-        assertThatThrownBy(() -> CLIENT.commands().command(command)).hasMessageContainingAll(command.getClass().getName(), problem);
+        assertThatThrownBy(() -> CLIENT.commands().command(command))
+                .hasMessageContainingAll(command.getClass().getName(), problem);
     }
 }

@@ -1,7 +1,7 @@
 package io.tailrace.jackson3;
 
-import java.io.IOException;
 import io.tailrace.executor.handler.PayloadCodec;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

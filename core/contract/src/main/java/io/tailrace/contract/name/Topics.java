@@ -21,7 +21,8 @@ public record Topics(Namespace namespace) {
     public static final int MAX_LENGTH = 249;
 
     /** Tells a user what {@link #isSubscriptionName} accepts. */
-    public static final String SUBSCRIPTION_NAME_RULE = "use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, events, commands and audit are reserved";
+    public static final String SUBSCRIPTION_NAME_RULE =
+            "use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, events, commands and audit are reserved";
 
     private static final Set<String> RESERVED_NAMES = Set.of("raw", EVENTS, COMMANDS, "audit");
 

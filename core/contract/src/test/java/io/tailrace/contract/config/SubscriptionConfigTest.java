@@ -87,7 +87,9 @@ class SubscriptionConfigTest {
                 .asString()
                 .contains("the version must be the last segment");
         assertThat(problems(minimalWith("subscriptions.billing.evnts", List.of("a.b"))))
-                .singleElement().asString().startsWith("subscriptions.billing.evnts: is not known");
+                .singleElement()
+                .asString()
+                .startsWith("subscriptions.billing.evnts: is not known");
         assertThat(problems(minimalWith(
                         "subscriptions.billing.events",
                         List.of("a.b"),

@@ -49,7 +49,7 @@ final class HandlerAdvice {
     /** The manager is that of the handlers' transactions, or null if the application begins them in its own way. */
     HandlerAdvice(ConfigurableListableBeanFactory beans, @Nullable TransactionManager manager) {
         attributes.setEmbeddedValueResolver(new EmbeddedValueResolver(beans));
-this.beans = beans;
+        this.beans = beans;
         this.manager = manager;
     }
 
@@ -64,9 +64,13 @@ this.beans = beans;
             written = ClassUtils.getMethod(owner, "call", ExternalContext.class);
         }
         Optional<Conflict> conflict = find(written, target, bean instanceof ExternalHandler);
-        boolean bypassed = !written.equals(HANDLE) && conflict.filter(Conflict::harmful).isPresent();
+        boolean bypassed =
+                !written.equals(HANDLE) && conflict.filter(Conflict::harmful).isPresent();
         if (conflict.isPresent()) {
-            warn(target, written, conflict.get().problem() + (bypassed ? ". Until then, none of the method's advice applies" : ""));
+            warn(
+                    target,
+                    written,
+                    conflict.get().problem() + (bypassed ? ". Until then, none of the method's advice applies" : ""));
         }
         return bypassed ? bean : ProxiedHandlers.adapt(bean);
     }
@@ -84,7 +88,8 @@ this.beans = beans;
     Optional<Conflict> find(Method method, Class<?> target, boolean external) {
         if (AnnotatedElementUtils.hasAnnotation(AopUtils.getMostSpecificMethod(method, target), Async.class)
                 || AnnotatedElementUtils.hasAnnotation(target, Async.class)) {
-            return Optional.of(new Conflict("with @Async the row would be completed before the work is done; remove it", true));
+            return Optional.of(
+                    new Conflict("with @Async the row would be completed before the work is done; remove it", true));
         }
         TransactionAttribute attribute = attributes.getTransactionAttribute(method, target);
         if (attribute == null) {
@@ -92,7 +97,8 @@ this.beans = beans;
         }
         if (external) {
             return attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_MANDATORY
-                    ? Optional.of(new Conflict("an external handler is called without a transaction; remove propagation MANDATORY", true))
+                    ? Optional.of(new Conflict(
+                            "an external handler is called without a transaction; remove propagation MANDATORY", true))
                     : Optional.empty();
         }
         List<String> settings = harmfulSettings(attribute);
@@ -101,8 +107,10 @@ this.beans = beans;
         return settings.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Conflict(
-                        "it runs in its row's transaction, so @Transactional cannot have " + String.join(" or ", settings)
-                                + "; give the method a @Transactional without that, or move the work to an external handler", harmful));
+                        "it runs in its row's transaction, so @Transactional cannot have "
+                                + String.join(" or ", settings)
+                                + "; give the method a @Transactional without that, or move the work to an external handler",
+                        harmful));
     }
 
     private List<String> harmfulSettings(TransactionAttribute attribute) {
@@ -137,8 +145,11 @@ this.beans = beans;
     private @Nullable TransactionManager managerOf(TransactionAttribute attribute) {
         String qualifier = attribute.getQualifier();
         if (qualifier == null || qualifier.isEmpty()) {
-            var configurer = beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
-            return configurer == null ? beans.getBeanProvider(TransactionManager.class).getIfUnique() : configurer.annotationDrivenTransactionManager();
+            var configurer =
+                    beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
+            return configurer == null
+                    ? beans.getBeanProvider(TransactionManager.class).getIfUnique()
+                    : configurer.annotationDrivenTransactionManager();
         }
         try {
             return BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, qualifier);

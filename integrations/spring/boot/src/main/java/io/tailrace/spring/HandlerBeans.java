@@ -49,7 +49,8 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         for (String name : names) {
             if (!beans.isSingleton(name)) {
-                problems.add("%s: one object handles all rows; make the bean '%s' a singleton".formatted(methodsOfBean(name).get(0), name));
+                problems.add("%s: one object handles all rows; make the bean '%s' a singleton"
+                        .formatted(methodsOfBean(name).get(0), name));
                 continue;
             }
             Object bean = beans.getBean(name);
@@ -71,10 +72,14 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
         Set<String> known = registered;
-        if (known != null && !known.contains(name) && beans.containsBeanDefinition(name)
-                && !ScopedProxyUtils.isScopedTarget(name) && !methodsOf(bean.getClass()).isEmpty()) {
-            throw new StartRefused("%s would never run, because the bean '%s' is declared with another type; let its @Bean method return that class"
-                    .formatted(methodsOf(bean.getClass()).get(0), name));
+        if (known != null
+                && !known.contains(name)
+                && beans.containsBeanDefinition(name)
+                && !ScopedProxyUtils.isScopedTarget(name)
+                && !methodsOf(bean.getClass()).isEmpty()) {
+            throw new StartRefused(
+                    "%s would never run, because the bean '%s' is declared with another type; let its @Bean method return that class"
+                            .formatted(methodsOf(bean.getClass()).get(0), name));
         }
         return bean;
     }
@@ -83,14 +88,17 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
     public void afterSingletonsInstantiated() {
         List<String> missed = beans.containsBean("tailraceHandlers") ? List.of() : candidates();
         if (!missed.isEmpty()) {
-            LOG.log(System.Logger.Level.WARNING, "The application has its own Handlers bean, so the annotated methods of " + missed
-                    + " run only if it adds them with addMethods");
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "The application has its own Handlers bean, so the annotated methods of " + missed
+                            + " run only if it adds them with addMethods");
         }
     }
 
     private List<String> candidates() {
         return Stream.of(beans.getBeanNamesForType(Object.class))
-                .filter(name -> !ScopedProxyUtils.isScopedTarget(name) && !methodsOfBean(name).isEmpty())
+                .filter(name -> !ScopedProxyUtils.isScopedTarget(name)
+                        && !methodsOfBean(name).isEmpty())
                 .toList();
     }
 
@@ -102,7 +110,8 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
             return methods;
         }
         String scoped = ScopedProxyUtils.getTargetBeanName(name);
-        Class<?> declared = AutoProxyUtils.determineTargetClass(beans, beans.containsBeanDefinition(scoped) ? scoped : name);
+        Class<?> declared =
+                AutoProxyUtils.determineTargetClass(beans, beans.containsBeanDefinition(scoped) ? scoped : name);
         return declared == null ? List.of() : methodsOf(declared);
     }
 
@@ -111,7 +120,10 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
             try {
                 return type.getName().startsWith("org.springframework.") ? List.of() : AnnotatedMethod.of(type);
             } catch (NoClassDefFoundError e) {
-                LOG.log(System.Logger.Level.DEBUG, "The methods of " + type + " need an absent library, and are not searched", e);
+                LOG.log(
+                        System.Logger.Level.DEBUG,
+                        "The methods of " + type + " need an absent library, and are not searched",
+                        e);
                 return List.of();
             }
         });
@@ -123,18 +135,24 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
         if (!method.getDeclaringClass().isInstance(bean)) {
             return Stream.of(bean.getClass().getInterfaces())
                     .flatMap(type -> Stream.of(type.getMethods()))
-                    .filter(each -> AopUtils.getMostSpecificMethod(each, annotated.owner()).equals(method))
+                    .filter(each -> AopUtils.getMostSpecificMethod(each, annotated.owner())
+                            .equals(method))
                     .findFirst()
-                    .orElseThrow(() -> new IllegalArgumentException(
-                            "the bean's proxy lacks the method; add it to an interface, or set spring.aop.proxy-target-class=true"));
+                    .orElseThrow(
+                            () -> new IllegalArgumentException(
+                                    "the bean's proxy lacks the method; add it to an interface, or set spring.aop.proxy-target-class=true"));
         }
         if (AopUtils.isCglibProxy(bean)) {
             if (Modifier.isFinal(method.getModifiers())) {
-                throw new IllegalArgumentException("the bean's proxy cannot pass on a final method; remove final, or in Kotlin add open");
+                throw new IllegalArgumentException(
+                        "the bean's proxy cannot pass on a final method; remove final, or in Kotlin add open");
             }
             if ((method.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) == 0
-                    && !method.getDeclaringClass().getPackage().equals(bean.getClass().getPackage())) {
-                throw new IllegalArgumentException("the bean's proxy is in another package or class loader; make the method public");
+                    && !method.getDeclaringClass()
+                            .getPackage()
+                            .equals(bean.getClass().getPackage())) {
+                throw new IllegalArgumentException(
+                        "the bean's proxy is in another package or class loader; make the method public");
             }
         }
         return method;

@@ -1,6 +1,5 @@
 package io.tailrace.spring;
 
-import org.springframework.core.env.Environment;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.CommandHandler;
@@ -19,6 +18,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 
 /** Collects handler, interceptor, upcaster and schedule beans in their {@code @Order}, and the annotated methods of all beans. */
 @AutoConfiguration(after = TailraceAutoConfiguration.class)
@@ -45,14 +45,22 @@ public class TailraceHandlersAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    Handlers tailraceHandlers(ConfigurableListableBeanFactory beans, Transactions transactions, HandlerBeans methods, Environment environment) {
-        var advice = new HandlerAdvice(beans, transactions instanceof SpringTransactions spring ? spring.manager() : null);
+    Handlers tailraceHandlers(
+            ConfigurableListableBeanFactory beans,
+            Transactions transactions,
+            HandlerBeans methods,
+            Environment environment) {
+        var advice =
+                new HandlerAdvice(beans, transactions instanceof SpringTransactions spring ? spring.manager() : null);
         Handlers.Builder builder = Handlers.builder().transactions(transactions);
         beans.getBeanProvider(CommandHandler.class)
                 .orderedStream()
                 .map(advice::checkCommandHandler)
                 .forEach(builder::add);
-        beans.getBeanProvider(EventHandler.class).orderedStream().map(advice::checkEventHandler).forEach(builder::add);
+        beans.getBeanProvider(EventHandler.class)
+                .orderedStream()
+                .map(advice::checkEventHandler)
+                .forEach(builder::add);
         beans.getBeanProvider(CommandInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(EventInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(Tracing.class).ifAvailable(builder::tracing);

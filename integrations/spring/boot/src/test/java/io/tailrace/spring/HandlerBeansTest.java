@@ -2,6 +2,7 @@ package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.tailrace.contract.StartRefused;
 import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.handler.Handlers;
@@ -38,44 +39,57 @@ class HandlerBeansTest {
 
     static ApplicationContextRunner application(DataSource source) {
         return new ApplicationContextRunner()
-                .withConfiguration(AutoConfigurations.of(TailraceAutoConfiguration.class, TailraceHandlersAutoConfiguration.class))
+                .withConfiguration(
+                        AutoConfigurations.of(TailraceAutoConfiguration.class, TailraceHandlersAutoConfiguration.class))
                 .withBean(DataSource.class, () -> source)
-                .withBean("main", PlatformTransactionManager.class, () -> new DataSourceTransactionManager(source), bean -> bean.setPrimary(true))
+                .withBean(
+                        "main",
+                        PlatformTransactionManager.class,
+                        () -> new DataSourceTransactionManager(source),
+                        bean -> bean.setPrimary(true))
                 .withUserConfiguration(Proxies.class);
     }
 
     @Transactional(readOnly = true)
     static class Advised {
-@OnCommand(name = "reading")
- void reading() {}
+        @OnCommand(name = "reading")
+        void reading() {}
 
-@OnCommand(name = "isolated")
-@Transactional(isolation = Isolation.SERIALIZABLE, timeout = 5, noRollbackFor = IOException.class) void isolated() {}
+        @OnCommand(name = "isolated")
+        @Transactional(isolation = Isolation.SERIALIZABLE, timeout = 5, noRollbackFor = IOException.class)
+        void isolated() {}
 
-@OnCommand(name = "apart")
-@Transactional(propagation = Propagation.REQUIRES_NEW) void apart() {}
+        @OnCommand(name = "apart")
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        void apart() {}
 
-@OnCommand(name = "elsewhere")
-@Transactional("other") void elsewhere() {}
+        @OnCommand(name = "elsewhere")
+        @Transactional("other")
+        void elsewhere() {}
 
-@OnCommand(name = "later")
-@Async void later() {}
+        @OnCommand(name = "later")
+        @Async
+        void later() {}
 
-@OnCommand(name = "closed")
-@Transactional final void closed() {}
+        @OnCommand(name = "closed")
+        @Transactional
+        final void closed() {}
 
-@OnCommand(name = "mandatory", external = true)
-@Transactional(propagation = Propagation.MANDATORY) void mandatory() {}
+        @OnCommand(name = "mandatory", external = true)
+        @Transactional(propagation = Propagation.MANDATORY)
+        void mandatory() {}
 
-@OnCommand(name = "unresolved", rate = "${absent}")
-@Transactional void unresolved() {}
+        @OnCommand(name = "unresolved", rate = "${absent}")
+        @Transactional
+        void unresolved() {}
 
-@OnCommand(name = "fine")
-@Transactional(transactionManager = "main", propagation = Propagation.MANDATORY) void fine() {}
+        @OnCommand(name = "fine")
+        @Transactional(transactionManager = "main", propagation = Propagation.MANDATORY)
+        void fine() {}
 
-@OnCommand(name = "external", external = true)
-@Transactional(isolation = Isolation.SERIALIZABLE) void external() {}
-
+        @OnCommand(name = "external", external = true)
+        @Transactional(isolation = Isolation.SERIALIZABLE)
+        void external() {}
     }
 
     @Transactional
@@ -91,46 +105,81 @@ class HandlerBeansTest {
         @OnCommand(name = "plain", rate = "${rate:1/s}", retry = @Retry(maxAttempts = 2, onDeadLetter = "halt-key"))
         void plain() {}
 
-        @OnEvent(subscription = "ledger", events = "sales.*", maxRunning = 2, workers = 3, from = "latest", retry = @Retry(base = "1s"))
+        @OnEvent(
+                subscription = "ledger",
+                events = "sales.*",
+                maxRunning = 2,
+                workers = 3,
+                from = "latest",
+                retry = @Retry(base = "1s"))
         void sold() {}
     }
 
     @Test
     void refusesAllThatCannotHoldInOneMessage() {
         runner.withUserConfiguration(Advised.class, BehindInterface.class)
-                .withBean("other", PlatformTransactionManager.class, () -> new DataSourceTransactionManager(new DriverManagerDataSource()))
+                .withBean(
+                        "other",
+                        PlatformTransactionManager.class,
+                        () -> new DataSourceTransactionManager(new DriverManagerDataSource()))
                 .withBean(Plain.class, Plain::new, bean -> bean.setScope("prototype"))
-                .run(context -> assertThat(context).getFailure().rootCause().isInstanceOf(StartRefused.class).message().hasLineCount(10)
-.containsPattern("Advised.reading.*readOnly").containsPattern("isolated.*SERIALIZABLE or a timeout or noRollbackFor").containsPattern("apart.*REQUIRES_NEW").containsPattern("elsewhere.*another transaction manager").containsPattern("later.*@Async").containsPattern("closed.*remove final").containsPattern("mandatory.*MANDATORY").containsPattern("unresolved.*absent").containsPattern("hidden.*proxy lacks").containsPattern("plain.*singleton"));
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .isInstanceOf(StartRefused.class)
+                        .message()
+                        .hasLineCount(10)
+                        .containsPattern("Advised.reading.*readOnly")
+                        .containsPattern("isolated.*SERIALIZABLE or a timeout or noRollbackFor")
+                        .containsPattern("apart.*REQUIRES_NEW")
+                        .containsPattern("elsewhere.*another transaction manager")
+                        .containsPattern("later.*@Async")
+                        .containsPattern("closed.*remove final")
+                        .containsPattern("mandatory.*MANDATORY")
+                        .containsPattern("unresolved.*absent")
+                        .containsPattern("hidden.*proxy lacks")
+                        .containsPattern("plain.*singleton"));
     }
 
     static class Scoped {
         @Bean
         @Scope(value = "prototype", proxyMode = ScopedProxyMode.TARGET_CLASS)
-        Plain plain() { return new Plain(); }
+        Plain plain() {
+            return new Plain();
+        }
     }
 
     static class Vague {
         @Bean
-        Object plain() { return new Plain(); }
+        Object plain() {
+            return new Plain();
+        }
     }
 
     @ParameterizedTest
     @ValueSource(classes = {Plain.class, Scoped.class, Vague.class})
     void declarationsReachTheConfiguration(Class<?> beans) {
-        var file = ConfigFile.read("test", "{namespace: a, source: {database: a, user: a}, kafka: {bootstrap-servers: 'unused.invalid:9092'}}");
-        runner.withUserConfiguration(beans).withPropertyValues("rate=7/m").run(context ->
-            assertThat(DeclaredSettings.apply(file, context.getBean(Handlers.class)).limits())
-                .map(limit -> limit.name() + ": " + limit.describe()).containsExactlyInAnyOrder("plain: rate 7/m", "ledger-sales-all: max-running 2"));
+        var file = ConfigFile.read(
+                "test",
+                "{namespace: a, source: {database: a, user: a}, kafka: {bootstrap-servers: 'unused.invalid:9092'}}");
+        runner.withUserConfiguration(beans)
+                .withPropertyValues("rate=7/m")
+                .run(context -> assertThat(DeclaredSettings.apply(file, context.getBean(Handlers.class))
+                                .limits())
+                        .map(limit -> limit.name() + ": " + limit.describe())
+                        .containsExactlyInAnyOrder("plain: rate 7/m", "ledger-sales-all: max-running 2"));
     }
 
     @Test
     void refusesABeanWhoseClassShowsTooLate() {
         runner.withUserConfiguration(Vague.class)
-            .withInitializer(context -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
-            .run(context -> {
-                assertThat(context.getBean(Handlers.class).names()).isEmpty();
-                assertThatThrownBy(() -> context.getBean("plain")).rootCause().hasMessageContaining("Plain.plain() would never run");
-            });
+                .withInitializer(context ->
+                        context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+                .run(context -> {
+                    assertThat(context.getBean(Handlers.class).names()).isEmpty();
+                    assertThatThrownBy(() -> context.getBean("plain"))
+                            .rootCause()
+                            .hasMessageContaining("Plain.plain() would never run");
+                });
     }
 }

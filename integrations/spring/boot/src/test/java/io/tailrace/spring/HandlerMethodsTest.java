@@ -1,9 +1,10 @@
 package io.tailrace.spring;
 
-import io.tailrace.client.TailraceClient;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.client.Command;
 import io.tailrace.client.OrderingKey;
+import io.tailrace.client.TailraceClient;
 import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.executor.handler.CommandContext;
@@ -65,7 +66,9 @@ class HandlerMethodsTest {
     static class Shipping {
         private final TailraceTemplate tailrace;
 
-        Shipping(TailraceTemplate tailrace) { this.tailrace = tailrace; }
+        Shipping(TailraceTemplate tailrace) {
+            this.tailrace = tailrace;
+        }
 
         @OnCommand(fromVersion = 1)
         void ship(Connection connection, Ship ship, CommandContext command) throws SQLException {
@@ -74,10 +77,14 @@ class HandlerMethodsTest {
         }
 
         @Recurring(name = "sweep", every = "${sweep:1h}")
-        void sweep(Instant due) { tailrace.publish(new Shipped(0, due.toString())); }
+        void sweep(Instant due) {
+            tailrace.publish(new Shipped(0, due.toString()));
+        }
 
         @OnCommand(name = "count")
-        Result count(int number) { return Result.rejected("counted " + number); }
+        Result count(int number) {
+            return Result.rejected("counted " + number);
+        }
     }
 
     @Transactional
@@ -89,69 +96,93 @@ class HandlerMethodsTest {
 
     static class Refusing {
         @OnCommand(name = "refuse")
-        void refuse() throws Exception { throw new CommandRejected("not today"); }
+        void refuse() throws Exception {
+            throw new CommandRejected("not today");
+        }
     }
 
     @Test
     void lazyProxiedBeansHandleTypedRows(Stack stack) throws Exception {
-        run(stack, runner -> runner.withUserConfiguration(Shipping.class, Partner.class, Refusing.class)
-                .withBean(Upcaster.class, () -> MapUpcaster.of("ship", 1, json -> json.put("by", "post")))
-                .withInitializer(context -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor())),
-            (tailrace, testing) -> {
-                tailrace.schedule(new Ship(7, "air"));
-                tailrace.schedule(new Ship(8, "sea"), Duration.ofDays(1));
-                tailrace.schedule(new Ship(9, "sea"), Instant.MAX);
-                assertThat(testing.drain()).map(run -> run.name() + " " + run.outcome()).containsExactly("ship.v2 COMPLETED", "tell COMPLETED");
-                assertThat(testing.published().only().key()).contains("7");
+        run(
+                stack,
+                runner -> runner.withUserConfiguration(Shipping.class, Partner.class, Refusing.class)
+                        .withBean(Upcaster.class, () -> MapUpcaster.of("ship", 1, json -> json.put("by", "post")))
+                        .withInitializer(context ->
+                                context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor())),
+                (tailrace, testing) -> {
+                    tailrace.schedule(new Ship(7, "air"));
+                    tailrace.schedule(new Ship(8, "sea"), Duration.ofDays(1));
+                    tailrace.schedule(new Ship(9, "sea"), Instant.MAX);
+                    assertThat(testing.drain())
+                            .map(run -> run.name() + " " + run.outcome())
+                            .containsExactly("ship.v2 COMPLETED", "tell COMPLETED");
+                    assertThat(testing.published().only().key()).contains("7");
 
-                testing.run(Command.of("ship").json("{\"order\": 1}"));
-                testing.setClock(Instant.parse("2040-01-01T00:00:00Z"));
-                testing.runSchedule("sweep");
-                assertThat(testing.published()).map(event -> event.payloadAs(Shipped.class).by()).containsExactly("air", "post", "2040-01-01T00:00:00Z");
+                    testing.run(Command.of("ship").json("{\"order\": 1}"));
+                    testing.setClock(Instant.parse("2040-01-01T00:00:00Z"));
+                    testing.runSchedule("sweep");
+                    assertThat(testing.published())
+                            .map(event -> event.payloadAs(Shipped.class).by())
+                            .containsExactly("air", "post", "2040-01-01T00:00:00Z");
 
-                assertDead(testing.run(Command.of("count").json("3")), "counted 3");
-                assertDead(testing.run(Command.of("count")), "has no payload");
-                assertDead(testing.run(Command.of("refuse")), "not today");
-                assertDead(testing.run(Command.of("sweep")), "run-now");
-            });
+                    assertDead(testing.run(Command.of("count").json("3")), "counted 3");
+                    assertDead(testing.run(Command.of("count")), "has no payload");
+                    assertDead(testing.run(Command.of("refuse")), "not today");
+                    assertDead(testing.run(Command.of("sweep")), "run-now");
+                });
     }
 
     abstract static class Typed implements PayloadHandler<Integer> {
         @Override
-        public Set<String> names() { return Set.of(getClass().getSimpleName().toLowerCase(Locale.ROOT)); }
+        public Set<String> names() {
+            return Set.of(getClass().getSimpleName().toLowerCase(Locale.ROOT));
+        }
 
         @Override
-        public Class<Integer> payloadType() { return Integer.class; }
+        public Class<Integer> payloadType() {
+            return Integer.class;
+        }
     }
 
-static class Isolated extends Typed {
-@Override
-@Transactional(isolation = Isolation.SERIALIZABLE)
-public Result handle(Integer payload, CommandContext command) { return Result.success(); }
-}
+    static class Isolated extends Typed {
+        @Override
+        @Transactional(isolation = Isolation.SERIALIZABLE)
+        public Result handle(Integer payload, CommandContext command) {
+            return Result.success();
+        }
+    }
 
-static class Apart extends Typed {
-@Override
-@Transactional(propagation = Propagation.REQUIRES_NEW)
-public Result handle(Integer payload, CommandContext command) { return Result.success(); }
-}
-
+    static class Apart extends Typed {
+        @Override
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public Result handle(Integer payload, CommandContext command) {
+            return Result.success();
+        }
+    }
 
     static class Calling implements ExternalHandler {
         @Override
-        public Set<String> names() { return Set.of("calling"); }
+        public Set<String> names() {
+            return Set.of("calling");
+        }
 
         @Override
-        public Result call(ExternalContext command) { return Result.success(); }
+        public Result call(ExternalContext command) {
+            return Result.success();
+        }
     }
 
     static class Listening implements EventHandler {
         @Override
-        public String subscription() { return "ledger"; }
+        public String subscription() {
+            return "ledger";
+        }
 
         @Override
         @Transactional(readOnly = true)
-        public Result handle(EventContext event) { return Result.success(); }
+        public Result handle(EventContext event) {
+            return Result.success();
+        }
     }
 
     @ParameterizedTest
@@ -161,22 +192,31 @@ public Result handle(Integer payload, CommandContext command) { return Result.su
         Logger log = Logger.getLogger(HandlerAdvice.class.getName());
         log.setFilter(line -> warnings.add(line.getMessage()));
         try {
-            run(stack, runner -> runner.withBean(Listening.class)
-                .withBean("isolated", CommandHandler.class, () -> (CommandHandler) advised(new Isolated(), subclass))
-                .withBean("apart", CommandHandler.class, () -> (CommandHandler) advised(new Apart(), subclass))
-                .withBean("calling", CommandHandler.class, () -> (CommandHandler) advised(new Calling(), subclass))
-                .withBean("refusing", Object.class, () -> advised(new Refusing(), true)),
-                (tailrace, testing) -> {
-                    for (String name : List.of("isolated", "calling", "refuse")) {
-                        assertDead(testing.run(Command.of(name).json("1")), "advised");
-                    }
-                    assertThat(testing.run(Command.of("apart").json("1")).error()).isEmpty();
-                });
+            run(
+                    stack,
+                    runner -> runner.withBean(Listening.class)
+                            .withBean("isolated", CommandHandler.class, () ->
+                                    (CommandHandler) advised(new Isolated(), subclass))
+                            .withBean("apart", CommandHandler.class, () ->
+                                    (CommandHandler) advised(new Apart(), subclass))
+                            .withBean("calling", CommandHandler.class, () ->
+                                    (CommandHandler) advised(new Calling(), subclass))
+                            .withBean("refusing", Object.class, () -> advised(new Refusing(), true)),
+                    (tailrace, testing) -> {
+                        for (String name : List.of("isolated", "calling", "refuse")) {
+                            assertDead(testing.run(Command.of(name).json("1")), "advised");
+                        }
+                        assertThat(testing.run(Command.of("apart").json("1")).error())
+                                .isEmpty();
+                    });
         } finally {
             log.setFilter(null);
         }
-        assertThat(String.join("\n", warnings)).hasLineCount(3).containsPattern("Isolated.handle.*SERIALIZABLE")
-            .containsPattern("Apart.handle.*REQUIRES_NEW.*none of the method's advice").containsPattern("Listening.handle.*readOnly");
+        assertThat(String.join("\n", warnings))
+                .hasLineCount(3)
+                .containsPattern("Isolated.handle.*SERIALIZABLE")
+                .containsPattern("Apart.handle.*REQUIRES_NEW.*none of the method's advice")
+                .containsPattern("Listening.handle.*readOnly");
     }
 
     /** Rejects the row in place of the method that the application wrote. */
@@ -187,7 +227,10 @@ public Result handle(Integer payload, CommandContext command) { return Result.su
             if (call.getMethod().getName().equals("refuse")) {
                 throw new CommandRejected("advised");
             }
-            return call.getMethod().getReturnType() == Result.class && !call.getMethod().isDefault() ? Result.rejected("advised") : call.proceed();
+            return call.getMethod().getReturnType() == Result.class
+                            && !call.getMethod().isDefault()
+                    ? Result.rejected("advised")
+                    : call.proceed();
         });
         return factory.getProxy();
     }
@@ -201,20 +244,26 @@ public Result handle(Integer payload, CommandContext command) { return Result.su
         void take(TailraceTemplate tailrace, TailraceTesting testing) throws SQLException;
     }
 
-    private static void run(Stack stack, UnaryOperator<ApplicationContextRunner> beans, Steps steps) throws SQLException {
+    private static void run(Stack stack, UnaryOperator<ApplicationContextRunner> beans, Steps steps)
+            throws SQLException {
         TailraceTemplateTest.migrate(stack);
         try (Connection connection = stack.connect()) {
-            beans.apply(HandlerBeansTest.application(new SingleConnectionDataSource(connection, true))).withBean(JsonMapper.class, JsonMapper::new).run(context -> {
-                var tailrace = context.getBean(TailraceTemplate.class);
-assertThat(context.getBean(TailraceClient.class).commands().command(new Tell(1))).isEqualTo(tailrace.command(new Tell(1)));
-                var manager = context.getBean(PlatformTransactionManager.class);
-                var transaction = manager.getTransaction(null);
-                try {
-                    steps.take(tailrace, TailraceTesting.on(connection, context.getBean(Handlers.class)));
-                } finally {
-                    manager.rollback(transaction);
-                }
-            });
+            beans.apply(HandlerBeansTest.application(new SingleConnectionDataSource(connection, true)))
+                    .withBean(JsonMapper.class, JsonMapper::new)
+                    .run(context -> {
+                        var tailrace = context.getBean(TailraceTemplate.class);
+                        assertThat(context.getBean(TailraceClient.class)
+                                        .commands()
+                                        .command(new Tell(1)))
+                                .isEqualTo(tailrace.command(new Tell(1)));
+                        var manager = context.getBean(PlatformTransactionManager.class);
+                        var transaction = manager.getTransaction(null);
+                        try {
+                            steps.take(tailrace, TailraceTesting.on(connection, context.getBean(Handlers.class)));
+                        } finally {
+                            manager.rollback(transaction);
+                        }
+                    });
         }
     }
 }
