@@ -186,6 +186,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
     }
 
     private void initialise() {
+        PostgresCommand.handOver(data);
         PostgresCommand.Result result = PostgresCommand.run(
                 binDirectory.resolve("initdb"),
                 List.of(

@@ -69,11 +69,16 @@ final class PostgresBinaries {
                 .filter(Files::exists)
                 .findFirst()
                 .orElse(home);
-        if (home.isAbsolute() && Files.isWritable(nearest)) {
+        boolean asNobody = PostgresCommand.runsAsNobody();
+        if (!asNobody && home.isAbsolute() && Files.isWritable(nearest)) {
             return Directories.create(cache);
         }
-        return Directories.createPrivate(
+        Path temporary = Directories.createPrivate(
                 Path.of(System.getProperty("java.io.tmpdir"), "tailrace-" + System.getProperty("user.name")));
+        if (asNobody && !temporary.toFile().setExecutable(true, false)) {
+            throw new EmbeddedStartException("Cannot let the user nobody enter " + temporary + ". Run as a user other than root.");
+        }
+        return temporary;
     }
 
     private static void unpack(ClassLoader archives, String archive, Path home) {

@@ -12,23 +12,43 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a PostgreSQL program such as {@code pg_ctl} and waits for it to exit. These programs refuse to run as root.
  * Under root, {@code unshare -U} gives them another user id in a user namespace, while root still owns the files.
+ * Where user namespaces are unavailable, as in most containers, {@code setpriv} runs them as {@code nobody}.
  */
 final class PostgresCommand {
 
     /** The read returns when the JVM's end of the pipe closes. Ctrl-C reaches the whole process group, hence the trap. */
     private static final String DISCARD = "trap '' HUP INT TERM; data=$1; shift; read line; \"$@\"; rm -rf \"$data\"";
 
+    private static final int NOBODY = 65_534;
+
+    private static @Nullable Boolean asNobody;
+
     private PostgresCommand() {}
 
     record Result(int exitCode, String output) {}
 
     static Result run(Path program, List<String> arguments) {
-        Result result = run(commandLine(program, arguments));
-        if (result.exitCode() != 0 && result.output().startsWith("unshare:")) {
-            throw new EmbeddedStartException("PostgreSQL does not run as root, and this system forbids the user namespace that would hide root ("
-                    + result.output() + "). Run as another user, such as with docker run --user.");
+        return run(commandLine(program, arguments));
+    }
+
+    /** Whether the programs run as {@code nobody}, who must then be able to reach them and their data. */
+    static synchronized boolean runsAsNobody() {
+        if (asNobody == null) {
+            asNobody = isRoot() && run(List.of("/bin/sh", "-c", "unshare -U true")).exitCode() != 0;
         }
-        return result;
+        return asNobody;
+    }
+
+    /** Gives a new data directory to the user that the programs run as. Leaves one with files, which initdb refuses. */
+    static void handOver(Path data) {
+        String[] files = data.toFile().list();
+        if (runsAsNobody() && files != null && files.length == 0) {
+            try {
+                Files.setAttribute(data, "unix:uid", NOBODY);
+            } catch (IOException e) {
+                throw new EmbeddedStartException("PostgreSQL does not run as root, and " + data + " cannot be given to the user nobody. Run as another user.", e);
+            }
+        }
     }
 
     /** Leaves a shell waiting, which stops the server and deletes its data when this JVM has ended. */
@@ -44,7 +64,9 @@ final class PostgresCommand {
 
     private static List<String> commandLine(Path program, List<String> arguments) {
         List<String> command = new ArrayList<>();
-        if (isRoot()) {
+        if (runsAsNobody()) {
+            command.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
+        } else if (isRoot()) {
             command.add("unshare");
             command.add("-U");
         }
@@ -71,7 +93,7 @@ final class PostgresCommand {
             throw new EmbeddedStartException(
                     "Cannot run " + String.join(" ", command) + ": " + e.getMessage()
                             + (isRoot()
-                                    ? ". PostgreSQL does not run as root; run as another user or install `unshare`."
+                                    ? ". PostgreSQL does not run as root; run as another user or install util-linux."
                                     : ""),
                     e);
         } catch (InterruptedException e) {

@@ -26,6 +26,7 @@ class ServersTagTest {
     /** The classes that start a server or a JVM. */
     private static final Set<String> STARTERS = Set.of(
             "EmbeddedPostgres",
+            "SpringTests",
             "EmbeddedBroker",
             "EmbeddedStack",
             "BrokerCluster",

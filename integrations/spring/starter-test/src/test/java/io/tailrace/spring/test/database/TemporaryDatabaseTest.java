@@ -1,0 +1,188 @@
+package io.tailrace.spring.test.database;
+
+import org.junit.jupiter.api.AfterAll;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationContextInitializer;
+import io.tailrace.spring.test.AutoConfigureTailrace;
+import org.springframework.context.annotation.Bean;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.junit.jupiter.api.BeforeAll;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.boot.autoconfigure.container.ContainerImageMetadata;
+import org.springframework.test.context.ContextConfiguration;
+import javax.sql.DataSource;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.test.context.DynamicPropertyRegistrar;
+import org.springframework.test.context.DynamicPropertyRegistry;
+import org.springframework.test.context.DynamicPropertySource;
+import io.tailrace.embedded.EmbeddedPostgres;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.boot.jdbc.test.autoconfigure.JdbcTest;
+import java.util.Map;
+import org.springframework.core.env.MapPropertySource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import io.tailrace.testing.postgres.TestDatabase;
+import org.springframework.test.context.TestPropertySource;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+@Tag("servers")
+class TemporaryDatabaseTest {
+    private static TestDatabase production;
+
+    /** Has the {@code wal_level} of PostgreSQL's image. */
+    private static EmbeddedPostgres container;
+
+    @BeforeAll
+    static void start() {
+        production = TestDatabase.empty();
+        container = EmbeddedPostgres.builder().setting("wal_level", "replica").setting("fsync", "off").start();
+    }
+
+    @AfterAll
+    static void productionWasNeverReached() {
+        container.close();
+        String sql = "SELECT sessions + numbackends FROM pg_stat_database WHERE datname = ?";
+        var observer = new JdbcTemplate(TestDatabase.empty().dataSource());
+        assertThat(observer.queryForObject(sql, Long.class, JdbcUrls.database(production.jdbcUrl()))).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Plain.class, LazySlice.class})
+    void replacesEveryConfiguredUrl(Class<?> test) {
+        try (var context = SpringTests.load(test)) {
+            JdbcTemplate jdbc = requireMigrated(context);
+            assertThat(jdbc.queryForObject("SHOW search_path", String.class)).isEqualTo("shop");
+            assertThat(context.getEnvironment().getProperty("reports.url")).isEqualTo(context.getEnvironment().getProperty("spring.datasource.url"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Dynamic.class, Registered.class, Service.class})
+    void migratesTheTestsOwnServer(Class<?> test) {
+        try (var context = SpringTests.load(test)) {
+            assertThat(requireMigrated(context).queryForObject("SHOW port", Integer.class)).isEqualTo(container.port());
+        }
+    }
+
+    @Test
+    void refusesAnAddressInCode() {
+        assertThatThrownBy(() -> SpringTests.load(InCode.class)).rootCause().hasMessageContainingAll("DataSource fixed", "tailrace.test.database=configured");
+    }
+
+    @Test
+    void leavesAConfiguredDatabaseUnmigrated() {
+        try (var context = SpringTests.load(Configured.class)) {
+            assertThat(context.getBean(JdbcTemplate.class).queryForList("SELECT nspname FROM pg_namespace", String.class)).doesNotContain("tailrace");
+        }
+    }
+
+    private static JdbcTemplate requireMigrated(ApplicationContext context) {
+        JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+        assertThat(jdbc.queryForList("SELECT event_name FROM tailrace.outbox", String.class)).containsExactly("shop.opened");
+        assertThat(jdbc.queryForList("TABLE pg_replication_slots")).isEmpty();
+        return jdbc;
+    }
+
+    private static String inContainer(String database) {
+        container.createDatabase(database);
+        return container.jdbcUrl(database) + "&sslmode=disable";
+    }
+
+    @EnableAutoConfiguration(excludeName = "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration")
+    static class Application {}
+
+    static class ProductionUrl implements ApplicationContextInitializer<ConfigurableApplicationContext> {
+        @Override
+        public void initialize(ConfigurableApplicationContext context) {
+            Map<String, Object> url = Map.of("production.url", production.jdbcUrl() + "&currentSchema=shop", "spring.flyway.schemas", "shop");
+            context.getEnvironment().getPropertySources().addLast(new MapPropertySource("deployment", url));
+        }
+    }
+
+    @ContextConfiguration(classes = Application.class, initializers = ProductionUrl.class)
+    static class Base {}
+
+    @SpringBootTest
+    static class Plain extends Base {}
+
+    @JdbcTest(properties = "spring.main.lazy-initialization=true")
+    @AutoConfigureTailrace
+    static class LazySlice extends Base {}
+
+    static class Dynamic extends Plain {
+        @DynamicPropertySource
+        static void address(DynamicPropertyRegistry properties) {
+            properties.add("spring.datasource.url", () -> inContainer("dynamic"));
+        }
+    }
+
+    @TestPropertySource(properties = {"tailrace.test.database=configured", "spring.flyway.enabled=false"})
+    @AutoConfigureTailrace
+    static class Configured extends Plain {
+        @DynamicPropertySource
+        static void address(DynamicPropertyRegistry properties) {
+            properties.add("production.url", () -> inContainer("configured"));
+        }
+    }
+
+    @Import(LateAddress.class)
+    static class Registered extends Plain {}
+
+    static class LateAddress implements DynamicPropertyRegistrar {
+        @Override
+        public void accept(DynamicPropertyRegistry properties) {
+            properties.add("production.url", () -> inContainer("registered"));
+        }
+    }
+
+    @Import(ServiceRegistrar.class)
+    static class Service extends Plain {}
+
+    /** Registers the bean as {@code @ServiceConnection} does. */
+    static class ServiceRegistrar implements ImportBeanDefinitionRegistrar {
+        @Override
+        public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {
+            var definition = new RootBeanDefinition(Details.class, () -> new Details(inContainer("service")));
+            new ContainerImageMetadata("postgres").addTo(definition);
+            registry.registerBeanDefinition("details", definition);
+        }
+    }
+
+    private record Details(String url) implements JdbcConnectionDetails {
+        @Override
+        public String getJdbcUrl() {
+            return url;
+        }
+
+        @Override
+        public String getUsername() {
+            return "postgres";
+        }
+
+        @Override
+        public String getPassword() {
+            return "unused";
+        }
+    }
+
+    @Import(FixedAddress.class)
+    static class InCode extends Plain {}
+
+    static class FixedAddress {
+        @Bean
+        DataSource fixed() {
+            return new DelegatingDataSource(production.dataSource());
+        }
+    }
+}
