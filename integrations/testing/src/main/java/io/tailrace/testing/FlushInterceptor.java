@@ -1,12 +1,12 @@
 package io.tailrace.testing;
 
-import io.tailrace.executor.handler.EventContext;
-import io.tailrace.executor.handler.EventInterceptor;
-import java.util.List;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandInterceptor;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import java.util.List;
 
 /**
  * Flushes the ORM session after a handler succeeds in a test, so that a constraint violation counts as the handler's

@@ -1,8 +1,8 @@
 package io.tailrace.testing;
 
-import java.util.function.Predicate;
 import java.util.AbstractList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -33,7 +33,8 @@ public final class Found<R extends Named> extends AbstractList<R> {
     }
 
     Found<R> filter(String condition, Predicate<R> test) {
-        return new Found<>(description + " " + condition, rows.stream().filter(test).toList(), unfiltered);
+        return new Found<>(
+                description + " " + condition, rows.stream().filter(test).toList(), unfiltered);
     }
 
     /**

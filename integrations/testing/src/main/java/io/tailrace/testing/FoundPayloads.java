@@ -1,11 +1,11 @@
 package io.tailrace.testing;
 
-import java.util.AbstractList;
-import java.util.function.Function;
-import java.util.OptionalInt;
-import io.tailrace.executor.handler.PayloadCodec;
-import io.tailrace.contract.name.RowName;
 import io.tailrace.client.RowType;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.executor.handler.PayloadCodec;
+import java.util.AbstractList;
+import java.util.OptionalInt;
+import java.util.function.Function;
 
 /**
  * An immutable list of the payloads of one type, with the assertions of {@link Found}.
@@ -30,7 +30,8 @@ public final class FoundPayloads<T, R extends Named> extends AbstractList<T> {
                 row -> row.payloadAs(type, codec));
     }
 
-    static <T> FoundPayloads<T, ScheduledCommand> ofCommands(Found<ScheduledCommand> all, Class<T> type, PayloadCodec codec) {
+    static <T> FoundPayloads<T, ScheduledCommand> ofCommands(
+            Found<ScheduledCommand> all, Class<T> type, PayloadCodec codec) {
         RowType wanted = RowType.ofCommand(type);
         return new FoundPayloads<>(
                 all.filter("of type " + type.getSimpleName(), row -> matches(wanted, row.name(), OptionalInt.empty())),

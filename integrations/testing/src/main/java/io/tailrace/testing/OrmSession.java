@@ -5,8 +5,11 @@ import java.sql.SQLException;
 /** An ORM's session on the test's connection, such as a JPA entity manager. */
 public interface OrmSession {
 
-    /** Writes buffered changes. Called before each run or list, and after a successful handler, where an exception fails the run. */
+    /** Writes buffered changes. Called before each run, and after a successful handler, where an exception fails the run. */
     void flush() throws SQLException;
+
+    /** Writes buffered changes before rows are listed, if an entity's listener may publish. Does nothing by default. */
+    default void flushBeforeListing() throws SQLException {}
 
     /** Discards buffered changes and cached entities. Called before and after each run. */
     void clear();

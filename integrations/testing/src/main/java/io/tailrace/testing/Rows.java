@@ -1,13 +1,12 @@
 package io.tailrace.testing;
 
-import java.sql.Array;
-import java.util.Collection;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.Place;
+import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -18,6 +17,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -27,13 +27,15 @@ import org.jspecify.annotations.Nullable;
 /** The SQL that {@link TailraceTesting} runs on Tailrace's tables. Never ends a transaction. Not thread-safe. */
 final class Rows {
 
-    private static final String ORIGIN_COLUMNS = "tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent";
+    private static final String ORIGIN_COLUMNS =
+            "tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent";
 
     private static final String CONTENT_COLUMNS =
             "ordering_key, payload::text, payload_binary, content_type, headers::text, " + ORIGIN_COLUMNS;
 
     private static final String DUE_COLUMNS =
-            "id, command_name AS name, ordering_key, turn, attempts, place, greatest(run_at, not_before) AS due_at, " + ORIGIN_COLUMNS;
+            "id, command_name AS name, ordering_key, turn, attempts, place, greatest(run_at, not_before) AS due_at, "
+                    + ORIGIN_COLUMNS;
 
     /** Due commands whose name is not paused, by due time and then by insert time. */
     private static final String DUE = """
@@ -90,7 +92,8 @@ final class Rows {
             int turn,
             int attempts,
             @Nullable Place place,
-            Instant at, Origin origin) {
+            Instant at,
+            Origin origin) {
 
         boolean isCommand() {
             return channel.equals(Topics.COMMANDS);
@@ -119,15 +122,21 @@ final class Rows {
 
     List<OpenEvent> findOpenEvents(Connection connection, String subscription) throws SQLException {
         String sql = OPEN_EVENTS.formatted(
-                ORIGIN_COLUMNS, names.qualified("pause"), NamePattern.sqlMatches("p.name", "o.event_name"), outbox, inbox);
-        ResultMapper<OpenEvent> reader = row -> new OpenEvent(readDue(row, subscription), readVersion(row), row.getBoolean("paused"));
+                ORIGIN_COLUMNS,
+                names.qualified("pause"),
+                NamePattern.sqlMatches("p.name", "o.event_name"),
+                outbox,
+                inbox);
+        ResultMapper<OpenEvent> reader =
+                row -> new OpenEvent(readDue(row, subscription), readVersion(row), row.getBoolean("paused"));
         return list(connection, sql, reader, subscription, subscription, array(connection, ignored));
     }
 
     List<ScheduledCommand> commands(Connection connection) throws SQLException {
         String sql =
                 "SELECT id, command_name, %s, run_at, dedup_key, status, attempts, last_error FROM %s WHERE id <> ALL (?) ORDER BY created_at, id";
-        return list(connection, sql.formatted(CONTENT_COLUMNS, commands), Rows::readCommand, array(connection, ignored));
+        return list(
+                connection, sql.formatted(CONTENT_COLUMNS, commands), Rows::readCommand, array(connection, ignored));
     }
 
     List<PublishedEvent> events(Connection connection) throws SQLException {
@@ -139,7 +148,12 @@ final class Rows {
     List<Due> findDue(Connection connection, @Nullable Instant by) throws SQLException {
         String sql = DUE.formatted(
                 DUE_COLUMNS, commands, names.qualified("pause"), NamePattern.sqlMatches("p.name", "c.command_name"));
-        return list(connection, sql, Rows::readDueCommand, by == null ? null : by.atOffset(ZoneOffset.UTC), array(connection, ignored));
+        return list(
+                connection,
+                sql,
+                Rows::readDueCommand,
+                by == null ? null : by.atOffset(ZoneOffset.UTC),
+                array(connection, ignored));
     }
 
     Optional<Due> findById(Connection connection, UUID id) throws SQLException {
@@ -181,9 +195,13 @@ final class Rows {
         ResultMapper<Instant> reader = row -> readInstant(row, "not_before");
         List<Instant> found = due.isCommand()
                 ? list(connection, sql.formatted(commands, "id = ?"), reader, due.id())
-                : list(connection, sql.formatted(inbox, "subscription = ? AND event_id = ?"), reader, due.channel(), due.id());
-        return found.stream()
-                .findFirst();
+                : list(
+                        connection,
+                        sql.formatted(inbox, "subscription = ? AND event_id = ?"),
+                        reader,
+                        due.channel(),
+                        due.id());
+        return found.stream().findFirst();
     }
 
     /** Changes a setting until the transaction ends. */
@@ -243,12 +261,16 @@ final class Rows {
 
     private static Due readDue(ResultSet row, String channel) throws SQLException {
         Long place = row.getObject("place", Long.class);
-        return new Due(channel, row.getObject("id", UUID.class), row.getString("name"),
+        return new Due(
+                channel,
+                row.getObject("id", UUID.class),
+                row.getString("name"),
                 row.getString("ordering_key"),
                 row.getInt("turn"),
                 row.getInt("attempts"),
                 place == null ? null : Place.unpacked(place),
-                readInstant(row, "due_at"), readOrigin(row));
+                readInstant(row, "due_at"),
+                readOrigin(row));
     }
 
     private static Instant readInstant(ResultSet row, String column) throws SQLException {

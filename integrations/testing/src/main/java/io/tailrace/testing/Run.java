@@ -26,11 +26,20 @@ public record Run(
         Outcome outcome,
         Optional<String> error,
         Optional<Reason> reason,
-        Optional<Instant> againAt, Optional<String> subscription)
+        Optional<Instant> againAt,
+        Optional<String> subscription)
         implements Named {
 
     /** Creates the run of a command. */
-    public Run(UUID id, String name, Optional<String> key, int attempt, Outcome outcome, Optional<String> error, Optional<Reason> reason, Optional<Instant> againAt) {
+    public Run(
+            UUID id,
+            String name,
+            Optional<String> key,
+            int attempt,
+            Outcome outcome,
+            Optional<String> error,
+            Optional<Reason> reason,
+            Optional<Instant> againAt) {
         this(id, name, key, attempt, outcome, error, reason, againAt, Optional.empty());
     }
 
@@ -50,7 +59,9 @@ public record Run(
 
     @Override
     public String toString() {
-        return name + " " + outcome + subscription.map(s -> " subscription=" + s).orElse("") + key.map(k -> " key=" + k).orElse("") + " attempt=" + attempt
+        return name + " " + outcome
+                + subscription.map(s -> " subscription=" + s).orElse("")
+                + key.map(k -> " key=" + k).orElse("") + " attempt=" + attempt
                 + reason.map(why -> " reason=" + why.text()).orElse("")
                 + error.map(text -> " error=" + text).orElse("")
                 + againAt.map(at -> " againAt=" + at).orElse("") + " id=" + id;

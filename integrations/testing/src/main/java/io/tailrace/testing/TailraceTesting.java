@@ -1,21 +1,19 @@
 package io.tailrace.testing;
 
-import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.executor.DeclaredSettings;
-import io.tailrace.executor.handler.PayloadCodec;
-import io.tailrace.executor.payload.Payloads;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.client.Command;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.schedule.Occurrence;
 import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.run.HandlerWatchdog;
+import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.payload.Payloads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -25,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +64,8 @@ public final class TailraceTesting {
         this.connection = builder.connection;
         this.transactions = builder.transactions;
         this.codec = handlers.payloadCodec().orElse(Payloads.DEFAULT_CODEC);
-        this.client = TailraceClient.builder().tables(tables).origin(builder.origin).build();
+        this.client =
+                TailraceClient.builder().tables(tables).origin(builder.origin).build();
         this.queries = new Rows(tables);
         this.subscriptions = new TestSubscriptions(handlers.events(), config.subscriptions());
         var runner = new TestRowRunner(connection, queries, handlers, tables, config.executor(), subscriptions, clock);
@@ -189,7 +187,8 @@ public final class TailraceTesting {
      */
     public Run run(UUID id) throws SQLException {
         requireTransaction();
-        return executor.runCommand(transactions.access(() -> queries.findById(connection, id))
+        return executor.runCommand(transactions
+                .access(() -> queries.findById(connection, id))
                 .orElseThrow(() -> new IllegalStateException("there is no command " + id)));
     }
 

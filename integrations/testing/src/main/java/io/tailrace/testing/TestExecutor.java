@@ -1,21 +1,26 @@
 package io.tailrace.testing;
 
-import java.util.ArrayList;
-import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.handler.Handlers;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
+import io.tailrace.executor.run.HandlerWatchdog;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Decides which rows of a test run next, and runs each with a clean ORM session. Not thread-safe. */
-record TestExecutor(Handlers handlers, TestRowRunner runner, TestTransactions transactions, @Nullable OrmSession session) {
+/** Runs a test's rows in rounds, each with a clean ORM session. Not thread-safe. */
+record TestExecutor(
+        Handlers handlers,
+        TestRowRunner runner,
+        TestTransactions transactions,
+        @Nullable OrmSession session) {
 
     /** Stops {@link #drain} when a handler keeps writing rows that are due immediately. */
     private static final int MAX_ROUNDS = 1_000;
 
     /** @param insertScheduled returns whether a schedule was due */
-    Found<Run> drain(TestTransactions.Step<Boolean> insertScheduled, TestTransactions.Step<List<Rows.Due>> findDue) throws SQLException {
+    Found<Run> drain(TestTransactions.Step<Boolean> insertScheduled, TestTransactions.Step<List<Rows.Due>> findDue)
+            throws SQLException {
         List<Run> all = new ArrayList<>();
         try (HandlerWatchdog guard = new HandlerWatchdog()) {
             int previousCount = -1;
@@ -42,7 +47,7 @@ record TestExecutor(Handlers handlers, TestRowRunner runner, TestTransactions tr
     /** Flushes first, because an entity's listener may write rows. */
     <T> T read(TestTransactions.Step<T> query) throws SQLException {
         if (session != null) {
-            session.flush();
+            session.flushBeforeListing();
         }
         return transactions.access(query);
     }

@@ -1,21 +1,18 @@
 package io.tailrace.testing;
 
-import io.tailrace.executor.claim.EventContent;
-import java.util.HashSet;
-import io.tailrace.executor.claim.InboxTable;
-import io.tailrace.executor.claim.OutboxReader;
-import java.util.Set;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.Claim.Verdict;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandTable;
+import io.tailrace.executor.claim.EventContent;
+import io.tailrace.executor.claim.InboxTable;
+import io.tailrace.executor.claim.OutboxReader;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.run.Channel;
@@ -29,10 +26,12 @@ import java.sql.Savepoint;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -75,7 +74,8 @@ final class TestRowRunner {
             Rows rows,
             Handlers handlers,
             TableNames tables,
-            ExecutorConfig executor, TestSubscriptions subscriptions,
+            ExecutorConfig executor,
+            TestSubscriptions subscriptions,
             TestClock clock) {
         this.connection = connection;
         this.rows = rows;
@@ -121,8 +121,8 @@ final class TestRowRunner {
                 claimAndRun(single, claimRequest(row), fixedTime == null ? null : Duration.between(now, fixedTime));
         single.stamp(connection, result);
         if (result.decision() != null && row.place() == null) {
- placed.add(row.id());
-}
+            placed.add(row.id());
+        }
         rows.shiftDueTimes(connection, row, clockOffset);
         // The test's transaction continues after the run, and may cancel or schedule the command.
         Rows.setLocal(connection, row.isCommand() ? "tailrace.running_command" : "tailrace.running_delivery", "");
@@ -144,8 +144,11 @@ final class TestRowRunner {
         // Only the database and table names are used; no connection is opened.
         SourceConfig source = new SourceConfig("localhost", 5432, database, "test", Secret.of(""), "disable", tables);
         Channel channel = new Channel(
-                row.isCommand() ? new CommandTable(tables, TRANSACTION_TIMEOUT) : new InboxTable(row.channel(), tables, TRANSACTION_TIMEOUT),
-                new ChannelHandlers(row.channel(), handlers), subscriptions.settingsOf(row.channel(), executor),
+                row.isCommand()
+                        ? new CommandTable(tables, TRANSACTION_TIMEOUT)
+                        : new InboxTable(row.channel(), tables, TRANSACTION_TIMEOUT),
+                new ChannelHandlers(row.channel(), handlers),
+                subscriptions.settingsOf(row.channel(), executor),
                 source,
                 OutboxMode.TABLE,
                 Secrets.NONE,
@@ -156,7 +159,9 @@ final class TestRowRunner {
     }
 
     private ClaimRequest claimRequest(Rows.Due row) throws SQLException {
-        EventContent event = row.isCommand() ? null : new OutboxReader(tables).first(connection, row.id()).content();
+        EventContent event = row.isCommand()
+                ? null
+                : new OutboxReader(tables).first(connection, row.id()).content();
         return new ClaimRequest(
                 row.id(), "testing", row.key(), assignPlace(row), row.turn(), OptionalLong.empty(), false, event);
     }
@@ -186,7 +191,8 @@ final class TestRowRunner {
                 toRunOutcome(outcome),
                 result.error(),
                 result.reason(),
-                outcome == ExecutorMetrics.Outcome.COMPLETED ? Optional.empty() : rows.retryTime(connection, row), row.isCommand() ? Optional.empty() : Optional.of(row.channel()));
+                outcome == ExecutorMetrics.Outcome.COMPLETED ? Optional.empty() : rows.retryTime(connection, row),
+                row.isCommand() ? Optional.empty() : Optional.of(row.channel()));
     }
 
     private static Run.Outcome toRunOutcome(ExecutorMetrics.Outcome outcome) {

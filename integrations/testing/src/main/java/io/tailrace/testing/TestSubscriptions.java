@@ -1,19 +1,19 @@
 package io.tailrace.testing;
 
-import java.util.ArrayList;
-import java.sql.Connection;
 import io.tailrace.contract.config.DeadLetterPolicy;
-import io.tailrace.executor.handler.EventHandlers;
 import io.tailrace.contract.config.ExecutorConfig;
-import java.util.HashSet;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.executor.handler.EventHandlers;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import io.tailrace.contract.name.RowName;
-import java.sql.SQLException;
 import java.util.Set;
-import io.tailrace.contract.config.SubscriptionConfig;
 import java.util.TreeMap;
 
 /** Selects the events of the outbox that each subscription would handle now. */
@@ -24,7 +24,8 @@ final class TestSubscriptions {
 
     TestSubscriptions(EventHandlers handlers, List<SubscriptionConfig> configured) {
         this.handlers = handlers;
-        handlers.subscriptions().forEach(name -> byName.put(name, new SubscriptionConfig(name, handlers.patterns(name))));
+        handlers.subscriptions()
+                .forEach(name -> byName.put(name, new SubscriptionConfig(name, handlers.patterns(name))));
         configured.forEach(subscription -> byName.replace(subscription.name(), subscription));
     }
 
@@ -33,7 +34,13 @@ final class TestSubscriptions {
         SubscriptionConfig subscription = byName.get(channel);
         return subscription == null
                 ? executor
-                : new ExecutorConfig(1, subscription.retry(), Map.of(), executor.handlerTimeout(), executor.onMissingHandler(), executor.stopTimeout())
+                : new ExecutorConfig(
+                                1,
+                                subscription.retry(),
+                                Map.of(),
+                                executor.handlerTimeout(),
+                                executor.onMissingHandler(),
+                                executor.stopTimeout())
                         .with(DeadLetterPolicy.of(subscription.onDeadLetter()));
     }
 
@@ -48,7 +55,8 @@ final class TestSubscriptions {
                 if (version.isEmpty() || blocked.contains(row.key())) {
                     continue;
                 }
-                boolean hasHandler = handlers.find(subscription.name(), row.name(), version.getAsInt()).isPresent();
+                boolean hasHandler = handlers.find(subscription.name(), row.name(), version.getAsInt())
+                        .isPresent();
                 if (hasHandler && !event.paused() && !row.at().isAfter(now)) {
                     due.add(row);
                 } else if (row.key() != null) {

@@ -1,8 +1,8 @@
 package io.tailrace.testing;
 
-import java.util.Optional;
 import io.tailrace.contract.record.Origin;
 import java.sql.SQLException;
+import java.util.Optional;
 
 /**
  * Lets a framework supply the transactions of a test that has none of its own. While a step runs, the connection of

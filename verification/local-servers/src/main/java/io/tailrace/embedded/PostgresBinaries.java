@@ -76,7 +76,8 @@ final class PostgresBinaries {
         Path temporary = Directories.createPrivate(
                 Path.of(System.getProperty("java.io.tmpdir"), "tailrace-" + System.getProperty("user.name")));
         if (asNobody && !temporary.toFile().setExecutable(true, false)) {
-            throw new EmbeddedStartException("Cannot let the user nobody enter " + temporary + ". Run as a user other than root.");
+            throw new EmbeddedStartException(
+                    "Cannot let the user nobody enter " + temporary + ". Run as a user other than root.");
         }
         return temporary;
     }

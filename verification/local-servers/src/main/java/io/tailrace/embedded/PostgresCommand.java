@@ -34,7 +34,8 @@ final class PostgresCommand {
     /** Whether the programs run as {@code nobody}, who must then be able to reach them and their data. */
     static synchronized boolean runsAsNobody() {
         if (asNobody == null) {
-            asNobody = isRoot() && run(List.of("/bin/sh", "-c", "unshare -U true")).exitCode() != 0;
+            asNobody =
+                    isRoot() && run(List.of("/bin/sh", "-c", "unshare -U true")).exitCode() != 0;
         }
         return asNobody;
     }
@@ -46,7 +47,10 @@ final class PostgresCommand {
             try {
                 Files.setAttribute(data, "unix:uid", NOBODY);
             } catch (IOException e) {
-                throw new EmbeddedStartException("PostgreSQL does not run as root, and " + data + " cannot be given to the user nobody. Run as another user.", e);
+                throw new EmbeddedStartException(
+                        "PostgreSQL does not run as root, and " + data
+                                + " cannot be given to the user nobody. Run as another user.",
+                        e);
             }
         }
     }

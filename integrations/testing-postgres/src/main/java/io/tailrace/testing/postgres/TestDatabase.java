@@ -1,15 +1,15 @@
 package io.tailrace.testing.postgres;
 
-import java.sql.Connection;
-import javax.sql.DataSource;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.schema.SchemaUpdate;
+import io.tailrace.testing.TailraceTesting;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
-import java.sql.SQLException;
-import io.tailrace.schema.SchemaUpdate;
-import java.sql.Statement;
-import io.tailrace.contract.name.TableNames;
-import io.tailrace.testing.TailraceTesting;
 
 /**
  * A new database on an embedded PostgreSQL, for tests. The server starts with the first database of a JVM, and ends with
@@ -81,7 +81,8 @@ public final class TestDatabase {
 
     private static synchronized TestDatabase copyOf(String template) {
         String name = "test_" + ++count;
-        try (Connection connection = new TestDatabase(server().jdbcUrl()).dataSource().getConnection();
+        try (Connection connection =
+                        new TestDatabase(server().jdbcUrl()).dataSource().getConnection();
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE DATABASE " + name + " TEMPLATE " + template);
         } catch (SQLException e) {

@@ -1,37 +1,38 @@
 package io.tailrace.testing.postgres;
 
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
-import org.junit.jupiter.api.BeforeEach;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.tailrace.client.Command;
-import io.tailrace.contract.config.ConfigReader;
-import java.sql.Connection;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.time.Duration;
 import io.tailrace.client.Event;
-import io.tailrace.executor.handler.EventContext;
-import io.tailrace.executor.handler.EventHandler;
-import io.tailrace.executor.handler.Handlers;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
-import io.tailrace.executor.method.OnCommand;
-import io.tailrace.executor.method.OnEvent;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.tailrace.executor.handler.Result;
-import io.tailrace.executor.method.Retry;
-import io.tailrace.testing.Run;
-import java.sql.SQLException;
-import java.util.Set;
-import java.sql.Statement;
-import org.junit.jupiter.api.Tag;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.method.OnCommand;
+import io.tailrace.executor.method.OnEvent;
+import io.tailrace.executor.method.Retry;
+import io.tailrace.testing.Run;
 import io.tailrace.testing.TailraceTesting;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Handles events as a plain JUnit test would, with only this module as its dependency. */
 @Tag("servers")
@@ -84,12 +85,16 @@ class DrainEventsTest {
     @Test
     void eachSubscriptionHandlesAnEventOnceAndFollowUpsRun() throws SQLException {
         var archive = EventHandler.of("archive", "*", Placed.class, (order, event) -> Result.success());
-        tailrace = TailraceTesting.on(connection, handlers.toBuilder().add(archive).build());
+        tailrace =
+                TailraceTesting.on(connection, handlers.toBuilder().add(archive).build());
         place("a", 1);
-        execute("INSERT INTO tailrace.outbox (id, event_name, payload) SELECT id, event_name, '{}' FROM tailrace.outbox");
+        execute(
+                "INSERT INTO tailrace.outbox (id, event_name, payload) SELECT id, event_name, '{}' FROM tailrace.outbox");
 
         tailrace.drainCommands().none();
-        assertThat(tailrace.drain()).map(run -> run.subscription().orElse(run.name())).containsExactly("archive", "billing", "remind");
+        assertThat(tailrace.drain())
+                .map(run -> run.subscription().orElse(run.name()))
+                .containsExactly("archive", "billing", "remind");
         tailrace.drain().none();
         assertThat(shop.billed).containsExactly(1);
     }
@@ -180,7 +185,8 @@ class DrainEventsTest {
     void typeSelectsOnlyItsVersion() throws SQLException {
         CLIENT.outbox().publish(connection, Event.of("sales.placed").version(2));
         assertThatThrownBy(() -> tailrace.published(Placed.class).only())
-                .hasMessageContainingAll("expected one event published of type Placed, there is none", "sales.placed version=2");
+                .hasMessageContainingAll(
+                        "expected one event published of type Placed, there is none", "sales.placed version=2");
     }
 
     @Test
@@ -194,7 +200,10 @@ class DrainEventsTest {
                 "source", Map.of("database", "unused", "user", "unused"),
                 "kafka", Map.of("bootstrap-servers", "unused.invalid:9092"),
                 "subscriptions", Map.of("billing", billing)));
-        tailrace = TailraceTesting.builder(connection).handlers(handlers).config(config).build();
+        tailrace = TailraceTesting.builder(connection)
+                .handlers(handlers)
+                .config(config)
+                .build();
     }
 
     private static Command reminder(int n) {

@@ -1,22 +1,22 @@
 package io.tailrace.testing.postgres;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.embedded.harness.Wait;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.tailrace.embedded.harness.JavaProcess;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
 import java.sql.ResultSet;
-import java.nio.charset.StandardCharsets;
 import java.sql.Statement;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import io.tailrace.embedded.harness.Wait;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 @Tag("servers")
 @Tag("ci")

@@ -1,16 +1,16 @@
 package io.tailrace.spring.test;
 
-import org.springframework.context.annotation.Bean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import io.tailrace.runtime.config.ConfigCustomizer;
-import org.springframework.context.annotation.Configuration;
+import io.tailrace.spring.TailraceMigrationAutoConfiguration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.springframework.core.annotation.Order;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
-import io.tailrace.spring.TailraceMigrationAutoConfiguration;
+import org.springframework.core.annotation.Order;
 
 /** Adapts the settings to a test in which no part runs. Public for the test starter only. */
 @Configuration(proxyBeanMethods = false)
@@ -37,7 +37,7 @@ public class OfflineConfiguration {
                     source.put("tables", tables);
                 }
                 root.putIfAbsent("namespace", "test");
-root.put("source", source);
+                root.put("source", source);
                 root.put("kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
                 root.remove("outbox");
                 if (root.get("schedules") instanceof Map<?, ?> schedules) {

@@ -1,11 +1,11 @@
 package io.tailrace.spring.test;
 
-import org.springframework.beans.BeanWrapper;
-import org.springframework.util.ClassUtils;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Optional;
+import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Compares the tenant of an open Hibernate session with the thread's. It uses reflection, because Hibernate is no dependency. */
@@ -21,11 +21,13 @@ final class SessionTenant {
         if (resolver == null) {
             return Optional.empty();
         }
-        Method resolve = ClassUtils.getMethod(Objects.requireNonNull(bean.getPropertyType(RESOLVER)), "resolveCurrentTenantIdentifier");
+        Method resolve = ClassUtils.getMethod(
+                Objects.requireNonNull(bean.getPropertyType(RESOLVER)), "resolveCurrentTenantIdentifier");
         Object wanted = ReflectionUtils.invokeMethod(resolve, resolver);
         Object bound = bean.getPropertyValue("tenantIdentifierValue");
         return Objects.equals(wanted, bound)
                 ? Optional.empty()
-                : Optional.of("A handler must run for the tenant %s, but its Hibernate session was opened for %s.".formatted(wanted, bound));
+                : Optional.of("A handler must run for the tenant %s, but its Hibernate session was opened for %s."
+                        .formatted(wanted, bound));
     }
 }

@@ -1,33 +1,22 @@
 package io.tailrace.spring.test;
 
-import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.context.annotation.Import;
-import io.tailrace.spring.settings.SpringSettings;
-import io.tailrace.spring.TailraceDatabase;
-import io.tailrace.spring.TenantHolder;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.runtime.config.ConfigCustomizer;
+import io.tailrace.spring.TailraceDatabase;
+import io.tailrace.spring.TenantHolder;
+import io.tailrace.spring.settings.SpringSettings;
 import io.tailrace.testing.TailraceTesting;
 import java.time.Clock;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
-import org.springframework.core.Ordered;
-import org.springframework.core.annotation.Order;
-import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
  * Provides the beans with which Spring tests under {@link AutoConfigureTailrace} inspect events and run handlers
@@ -37,13 +26,19 @@ import org.springframework.transaction.PlatformTransactionManager;
 @Import(OfflineConfiguration.class)
 class TailraceTestAutoConfiguration {
     @Bean(TestBoundaries.SESSION_BEAN)
-    TestSession tailraceTestSession(TailraceDatabase database, ObjectProvider<TenantHolder> tenants, ObjectProvider<TailraceTesting> testing) {
-        return new TestSession(database, tenants.getIfAvailable(), () -> testing.getObject().reset());
+    TestSession tailraceTestSession(
+            TailraceDatabase database, ObjectProvider<TenantHolder> tenants, ObjectProvider<TailraceTesting> testing) {
+        return new TestSession(
+                database, tenants.getIfAvailable(), () -> testing.getObject().reset());
     }
 
     @Bean
-    TailraceTesting tailraceTesting(TestSession session, Handlers handlers, OriginProvider origin,
-            ObjectProvider<TailraceConfig> config, ConfigurableEnvironment environment) {
+    TailraceTesting tailraceTesting(
+            TestSession session,
+            Handlers handlers,
+            OriginProvider origin,
+            ObjectProvider<TailraceConfig> config,
+            ConfigurableEnvironment environment) {
         return TailraceTesting.builder(session.connection())
                 .session(session)
                 .transactions(session)
@@ -75,5 +70,4 @@ class TailraceTestAutoConfiguration {
             ready = true;
         }
     }
-
 }

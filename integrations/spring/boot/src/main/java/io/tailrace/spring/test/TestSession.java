@@ -1,17 +1,17 @@
 package io.tailrace.spring.test;
 
-import java.util.Optional;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.testing.Run;
-import java.sql.SQLException;
+import io.tailrace.executor.handler.RunningCommand;
 import io.tailrace.spring.TailraceDatabase;
 import io.tailrace.spring.TenantHolder;
-import io.tailrace.testing.TestTransactions;
-import io.tailrace.executor.handler.RunningCommand;
 import io.tailrace.testing.OrmSession;
+import io.tailrace.testing.Run;
+import io.tailrace.testing.TestTransactions;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -48,7 +48,7 @@ final class TestSession implements OrmSession, TestTransactions {
     TestSession(TailraceDatabase database, @Nullable TenantHolder tenants, Runnable afterTest) {
         this.dataSource = database.dataSource();
         this.manager = database.transactionManager();
-this.tenants = tenants;
+        this.tenants = tenants;
         this.afterTest = afterTest;
     }
 
@@ -72,10 +72,10 @@ this.tenants = tenants;
                 @Override
                 public void afterCompletion(int status) {
                     current = null;
-// A test may commit several transactions on one clock.
-if (!inTest || status != STATUS_COMMITTED) {
-afterTest.run();
-}
+                    // A test may commit several transactions on one clock.
+                    if (!inTest || status != STATUS_COMMITTED) {
+                        afterTest.run();
+                    }
                 }
             });
             current = connection;
@@ -171,9 +171,11 @@ afterTest.run();
 
     @Override
     public void beforeHandler() {
-        for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+        for (Object resource :
+                TransactionSynchronizationManager.getResourceMap().values()) {
             if (JPA_PRESENT && resource instanceof EntityManagerHolder entities) {
-                wrongTenant = SessionTenant.mismatch(entities.getEntityManager().getDelegate()).orElse(null);
+                wrongTenant = SessionTenant.mismatch(entities.getEntityManager().getDelegate())
+                        .orElse(null);
                 if (wrongTenant != null) {
                     throw new IllegalStateException(wrongTenant);
                 }
@@ -181,11 +183,16 @@ afterTest.run();
         }
     }
 
+    /** A test may list rows after an expected exception, which a second flush would throw again. */
+    @Override
+    public void flushBeforeListing() {
+        if (TransactionSynchronizationManager.isActualTransactionActive() && !status().isRollbackOnly()) {
+            status().flush();
+        }
+    }
+
     @Override
     public void flush() {
-        if (!TransactionSynchronizationManager.isActualTransactionActive()) {
-            return;
-        }
         TransactionStatus status = status();
         if (RunningCommand.current().isPresent() && !markedBeforeRun && status.isRollbackOnly()) {
             throw new UnexpectedRollbackException("The handler's transaction is marked rollback-only. "

@@ -1,20 +1,20 @@
 package io.tailrace.spring.test.database;
 
-import org.springframework.util.ClassUtils;
-import java.util.concurrent.ConcurrentHashMap;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.autoconfigure.container.ContainerImageMetadata;
-import org.springframework.core.env.EnumerablePropertySource;
+import io.tailrace.testing.postgres.TestDatabase;
+import java.net.URL;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Optional;
-import org.springframework.beans.PropertyAccessorFactory;
-import java.util.stream.Stream;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import io.tailrace.testing.postgres.TestDatabase;
-import java.net.URL;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.container.ContainerImageMetadata;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.util.ClassUtils;
 
 /**
  * Replaces the application's PostgreSQL addresses and logins with those of the test's database. Values are computed on
@@ -57,13 +57,18 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
 
     private void followPool(String prefix, String urlKey, String userKey) {
         Optional<String> url = source.ofApplication(prefix + urlKey);
-        url.ifPresent(own -> values.put(prefix + urlKey, () -> hasOwnServer() ? source.effective(URL) : embeddedFor(configuredUrl, own)));
+        url.ifPresent(own -> values.put(
+                prefix + urlKey, () -> hasOwnServer() ? source.effective(URL) : embeddedFor(configuredUrl, own)));
         if (url.isPresent() || source.ofApplication(prefix + userKey).isPresent()) {
             values.put(prefix + userKey, () -> source.effective(USER));
             values.put(prefix + "password", () -> source.effective(PASSWORD));
         }
         if (source.ofApplication(prefix + "driver-class-name").isPresent()) {
-            values.put(prefix + "driver-class-name", () -> isContainerUrl() ? "org.testcontainers.jdbc.ContainerDatabaseDriver" : "org.postgresql.Driver");
+            values.put(
+                    prefix + "driver-class-name",
+                    () -> isContainerUrl()
+                            ? "org.testcontainers.jdbc.ContainerDatabaseDriver"
+                            : "org.postgresql.Driver");
         }
     }
 
@@ -80,7 +85,9 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
     @Override
     public @Nullable Object getProperty(String key) {
         Supplier<String> value = values.get(key);
-        if (value == null || source.isSetByTest(key) || (List.of(URL, USER, PASSWORD, DRIVER).contains(key) && hasOwnUrl())) {
+        if (value == null
+                || source.isSetByTest(key)
+                || (List.of(URL, USER, PASSWORD, DRIVER).contains(key) && hasOwnUrl())) {
             return null;
         }
         return beansDefined || key.equals(DRIVER) ? value.get() : "jdbc:postgresql://undecided.invalid/";
@@ -90,8 +97,7 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
     boolean isTemporary(String url) {
         String address = JdbcUrls.address(url);
         return url.startsWith("jdbc:tc:")
-                || Stream.of(embedded.values().stream(), ofContainer("jdbcUrl").stream(),
-                                source.urlsOfTest())
+                || Stream.of(embedded.values().stream(), ofContainer("jdbcUrl").stream(), source.urlsOfTest())
                         .flatMap(urls -> urls)
                         .anyMatch(known -> JdbcUrls.address(known).equals(address));
     }
@@ -104,8 +110,10 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
 
     private String embeddedFor(String replaced, String parametersFrom) {
         // The driver prefers these parameters to a pool's user and TLS settings.
-        return embedded.computeIfAbsent(JdbcUrls.database(replaced), name -> TestDatabase.empty().jdbcUrl())
-                + "&sslmode=disable" + JdbcUrls.keptParameters(parametersFrom);
+        return embedded.computeIfAbsent(
+                        JdbcUrls.database(replaced),
+                        name -> TestDatabase.empty().jdbcUrl()) + "&sslmode=disable"
+                + JdbcUrls.keptParameters(parametersFrom);
     }
 
     private boolean hasOwnServer() {
@@ -126,9 +134,12 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
         return Stream.of("jdbc.autoconfigure", "autoconfigure.jdbc")
                 .map(part -> "org.springframework.boot." + part + ".JdbcConnectionDetails")
                 .filter(type -> ClassUtils.isPresent(type, loader))
-                .flatMap(type -> Stream.of(beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false)))
-                .filter(bean -> beans.containsBeanDefinition(bean) && ContainerImageMetadata.isPresent(beans.getBeanDefinition(bean)))
+                .flatMap(type ->
+                        Stream.of(beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false)))
+                .filter(bean -> beans.containsBeanDefinition(bean)
+                        && ContainerImageMetadata.isPresent(beans.getBeanDefinition(bean)))
                 .findFirst()
-                .map(bean -> (String) PropertyAccessorFactory.forBeanPropertyAccess(beans.getBean(bean)).getPropertyValue(property));
+                .map(bean -> (String) PropertyAccessorFactory.forBeanPropertyAccess(beans.getBean(bean))
+                        .getPropertyValue(property));
     }
 }

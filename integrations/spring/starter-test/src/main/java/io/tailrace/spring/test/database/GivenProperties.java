@@ -1,23 +1,23 @@
 package io.tailrace.spring.test.database;
 
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.core.env.CompositePropertySource;
-import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
-import org.springframework.core.env.EnumerablePropertySource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import org.springframework.core.env.PropertySource;
-import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.core.env.CompositePropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.test.context.support.TestPropertySourceUtils;
 
@@ -26,7 +26,8 @@ record GivenProperties(ConfigurableEnvironment environment) {
     private static final String INLINED = TestPropertySourceUtils.INLINED_PROPERTIES_PROPERTY_SOURCE_NAME;
 
     /** The sources of annotations, of {@code @DynamicPropertySource}, of containers, and of {@code TestPropertyValues}. */
-    private static final Set<String> OF_TEST = Set.of(INLINED, "Dynamic Test Properties", "testcontainersPropertySource", "test");
+    private static final Set<String> OF_TEST =
+            Set.of(INLINED, "Dynamic Test Properties", "testcontainersPropertySource", "test");
 
     boolean isInlined(String key) {
         return sources().anyMatch(source -> source.getName().equals(INLINED) && source.containsProperty(key));
@@ -34,14 +35,18 @@ record GivenProperties(ConfigurableEnvironment environment) {
 
     /** Whether the test sets the key, or a placeholder in its value. Asks for no dynamic value, which may start a container. */
     boolean isSetByTest(String key) {
-        List<String> names = sources().filter(GivenProperties::isOfTest).flatMap(GivenProperties::names).toList();
+        List<String> names = sources()
+                .filter(GivenProperties::isOfTest)
+                .flatMap(GivenProperties::names)
+                .toList();
         String value = unresolved(key).orElse("");
         return names.stream().anyMatch(name -> name.equals(key) || isAddress(value, name));
     }
 
     /** Returns the values that the test gives to keys whose names end in "url". */
     Stream<String> urlsOfTest() {
-        return sources().flatMap(GivenProperties::names)
+        return sources()
+                .flatMap(GivenProperties::names)
                 .filter(name -> name.matches("(?i).*url") && isSetByTest(name))
                 .map(this::effective);
     }
@@ -58,7 +63,9 @@ record GivenProperties(ConfigurableEnvironment environment) {
 
     /** Returns the value in effect, or an empty text. */
     String effective(String key) {
-        return Binder.get(environment).bind(ConfigurationPropertyName.adapt(key, '.'), Bindable.of(String.class)).orElseGet(() -> "");
+        return Binder.get(environment)
+                .bind(ConfigurationPropertyName.adapt(key, '.'), Bindable.of(String.class))
+                .orElseGet(() -> "");
     }
 
     /** Returns the application's properties whose value is a PostgreSQL URL. */
@@ -88,7 +95,8 @@ record GivenProperties(ConfigurableEnvironment environment) {
 
     private String resolve(String value) {
         try {
-            return String.valueOf(new PropertySourcesPlaceholdersResolver(applicationSources()).resolvePlaceholders(value));
+            return String.valueOf(
+                    new PropertySourcesPlaceholdersResolver(applicationSources()).resolvePlaceholders(value));
         } catch (RuntimeException circular) {
             // Spring reports it if the property is used.
             return value;
@@ -113,6 +121,8 @@ record GivenProperties(ConfigurableEnvironment environment) {
         if (source instanceof CompositePropertySource composite) {
             return composite.getPropertySources().stream().flatMap(GivenProperties::names);
         }
-        return source instanceof EnumerablePropertySource<?> listed ? Stream.of(listed.getPropertyNames()) : Stream.empty();
+        return source instanceof EnumerablePropertySource<?> listed
+                ? Stream.of(listed.getPropertyNames())
+                : Stream.empty();
     }
 }

@@ -6,7 +6,8 @@ import java.util.stream.Stream;
 /** Takes JDBC URLs apart. Unlike the driver, it accepts wrappers and unresolved placeholders. */
 final class JdbcUrls {
     /** The parameters that change how the application's SQL behaves. */
-    private static final String KEPT = "(currentSchema|stringtype|options|reWriteBatchedInserts|escapeSyntaxCallMode)=[^{]*";
+    private static final String KEPT =
+            "(currentSchema|stringtype|options|reWriteBatchedInserts|escapeSyntaxCallMode)=[^{]*";
 
     private JdbcUrls() {}
 

@@ -1,9 +1,9 @@
 package io.tailrace.spring.test.database;
 
 import io.tailrace.spring.test.AutoConfigureTailrace;
-import org.springframework.core.Ordered;
-import java.sql.SQLException;
 import io.tailrace.testing.TailraceTesting;
+import java.sql.SQLException;
+import org.springframework.core.Ordered;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.TestExecutionListener;

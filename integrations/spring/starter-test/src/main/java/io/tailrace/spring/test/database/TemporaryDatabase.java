@@ -1,24 +1,24 @@
 package io.tailrace.spring.test.database;
 
-import org.springframework.beans.factory.support.BeanDefinitionRegistry;
-import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.util.ClassUtils;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
-import org.springframework.test.context.ContextConfigurationAttributes;
-import org.springframework.test.context.ContextCustomizer;
-import org.springframework.test.context.ContextCustomizerFactory;
+import io.tailrace.spring.test.OfflineConfiguration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.springframework.core.env.MapPropertySource;
-import org.springframework.test.context.MergedContextConfiguration;
-import org.springframework.core.env.MutablePropertySources;
-import io.tailrace.spring.test.OfflineConfiguration;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.test.context.SpringBootContextLoader;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.MutablePropertySources;
+import org.springframework.test.context.ContextConfigurationAttributes;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.ContextCustomizerFactory;
+import org.springframework.test.context.MergedContextConfiguration;
+import org.springframework.util.ClassUtils;
 
 /** Prepares the context of each Spring Boot test. All instances are equal, so that Spring can reuse contexts. */
 record TemporaryDatabase() implements ContextCustomizerFactory, ContextCustomizer {
@@ -44,7 +44,8 @@ record TemporaryDatabase() implements ContextCustomizerFactory, ContextCustomize
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration test) {
         if (test.getContextLoader() instanceof SpringBootContextLoader) {
             // Runs after all other customizers have added their properties, and before any condition reads them.
-            context.addBeanFactoryPostProcessor((BeanDefinitionRegistryPostProcessor) registry -> prepare(context, registry));
+            context.addBeanFactoryPostProcessor(
+                    (BeanDefinitionRegistryPostProcessor) registry -> prepare(context, registry));
         }
     }
 
@@ -52,7 +53,10 @@ record TemporaryDatabase() implements ContextCustomizerFactory, ContextCustomize
         ConfigurableEnvironment environment = context.getEnvironment();
         MutablePropertySources sources = environment.getPropertySources();
         if (environment.containsProperty(PIPELINE_TEST)
-                || Binder.get(environment).bind("tailrace.test.database", Choice.class).orElse(null) == Choice.CONFIGURED) {
+                || Binder.get(environment)
+                                .bind("tailrace.test.database", Choice.class)
+                                .orElse(null)
+                        == Choice.CONFIGURED) {
             return;
         }
         var given = new GivenProperties(environment);
@@ -66,13 +70,18 @@ record TemporaryDatabase() implements ContextCustomizerFactory, ContextCustomize
         if (!hasRuntime) {
             defaults.put("tailrace.namespace", "test");
         }
-        if (hasRuntime && given.isSetByTest(PARTS) && !environment.getProperty(PARTS, "").isBlank()) {
+        if (hasRuntime
+                && given.isSetByTest(PARTS)
+                && !environment.getProperty(PARTS, "").isBlank()) {
             registry.registerBeanDefinition("tailraceSourceOfPool", new RootBeanDefinition(SourceOfPool.class));
         } else {
-            LOG.log(System.Logger.Level.INFO, "Tailrace starts no parts in this test. Handlers run with @TailraceTest and drain(), or with @TailracePipelineTest.");
+            LOG.log(
+                    System.Logger.Level.INFO,
+                    "Tailrace starts no parts in this test. Handlers run with @TailraceTest and drain(), or with @TailracePipelineTest.");
             forced.put(PARTS, "");
             forced.put("tailrace.outbox.mode", "table");
-            registry.registerBeanDefinition(OfflineConfiguration.class.getName(), new RootBeanDefinition(OfflineConfiguration.class));
+            registry.registerBeanDefinition(
+                    OfflineConfiguration.class.getName(), new RootBeanDefinition(OfflineConfiguration.class));
         }
         // The child in a hierarchy of contexts inherits its parent's database.
         DatabaseProperties database = sources.get(DatabaseProperties.NAME) instanceof DatabaseProperties inherited
@@ -82,7 +91,8 @@ record TemporaryDatabase() implements ContextCustomizerFactory, ContextCustomize
         sources.addFirst(new MapPropertySource("tailraceTestSettings", forced));
         sources.addLast(new MapPropertySource("tailraceTestDefaults", defaults));
         ConfigurationPropertySources.attach(environment);
-        registry.registerBeanDefinition("tailraceDataSourceGuard",
+        registry.registerBeanDefinition(
+                "tailraceDataSourceGuard",
                 new RootBeanDefinition(DataSourceGuard.class, () -> new DataSourceGuard(database)));
     }
 }

@@ -2,15 +2,14 @@ package io.tailrace.spring.test.database;
 
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.test.context.TestContextManager;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Drives Spring's test framework directly, because its JUnit extension needs JUnit 6. */
 final class SpringTests {
     private SpringTests() {}
 
     static ConfigurableApplicationContext load(Class<?> test) {
-        return (ConfigurableApplicationContext) new TestContextManager(test).getTestContext().getApplicationContext();
+        return (ConfigurableApplicationContext)
+                new TestContextManager(test).getTestContext().getApplicationContext();
     }
 
     static void run(Class<?> test, String... methods) throws Exception {

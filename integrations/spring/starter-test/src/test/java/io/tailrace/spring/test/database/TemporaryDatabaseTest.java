@@ -1,40 +1,41 @@
 package io.tailrace.spring.test.database;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.spring.test.AutoConfigureTailrace;
+import io.tailrace.testing.postgres.TestDatabase;
+import java.util.Map;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
-import org.springframework.core.type.AnnotationMetadata;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.container.ContainerImageMetadata;
+import org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails;
+import org.springframework.boot.jdbc.test.autoconfigure.JdbcTest;
+import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextInitializer;
-import io.tailrace.spring.test.AutoConfigureTailrace;
-import org.springframework.context.annotation.Bean;
-import org.springframework.beans.factory.support.BeanDefinitionRegistry;
-import org.junit.jupiter.api.BeforeAll;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.boot.autoconfigure.container.ContainerImageMetadata;
-import org.springframework.test.context.ContextConfiguration;
-import javax.sql.DataSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.test.context.ContextConfiguration;
 import org.springframework.test.context.DynamicPropertyRegistrar;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
-import io.tailrace.embedded.EmbeddedPostgres;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
-import org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.boot.jdbc.test.autoconfigure.JdbcTest;
-import java.util.Map;
-import org.springframework.core.env.MapPropertySource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.test.context.SpringBootTest;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import io.tailrace.testing.postgres.TestDatabase;
 import org.springframework.test.context.TestPropertySource;
-import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 @Tag("servers")
 class TemporaryDatabaseTest {
@@ -46,7 +47,10 @@ class TemporaryDatabaseTest {
     @BeforeAll
     static void start() {
         production = TestDatabase.empty();
-        container = EmbeddedPostgres.builder().setting("wal_level", "replica").setting("fsync", "off").start();
+        container = EmbeddedPostgres.builder()
+                .setting("wal_level", "replica")
+                .setting("fsync", "off")
+                .start();
     }
 
     @AfterAll
@@ -54,7 +58,8 @@ class TemporaryDatabaseTest {
         container.close();
         String sql = "SELECT sessions + numbackends FROM pg_stat_database WHERE datname = ?";
         var observer = new JdbcTemplate(TestDatabase.empty().dataSource());
-        assertThat(observer.queryForObject(sql, Long.class, JdbcUrls.database(production.jdbcUrl()))).isZero();
+        assertThat(observer.queryForObject(sql, Long.class, JdbcUrls.database(production.jdbcUrl())))
+                .isZero();
     }
 
     @ParameterizedTest
@@ -63,7 +68,8 @@ class TemporaryDatabaseTest {
         try (var context = SpringTests.load(test)) {
             JdbcTemplate jdbc = requireMigrated(context);
             assertThat(jdbc.queryForObject("SHOW search_path", String.class)).isEqualTo("shop");
-            assertThat(context.getEnvironment().getProperty("reports.url")).isEqualTo(context.getEnvironment().getProperty("spring.datasource.url"));
+            assertThat(context.getEnvironment().getProperty("reports.url"))
+                    .isEqualTo(context.getEnvironment().getProperty("spring.datasource.url"));
         }
     }
 
@@ -71,25 +77,31 @@ class TemporaryDatabaseTest {
     @ValueSource(classes = {Dynamic.class, Registered.class, Service.class})
     void migratesTheTestsOwnServer(Class<?> test) {
         try (var context = SpringTests.load(test)) {
-            assertThat(requireMigrated(context).queryForObject("SHOW port", Integer.class)).isEqualTo(container.port());
+            assertThat(requireMigrated(context).queryForObject("SHOW port", Integer.class))
+                    .isEqualTo(container.port());
         }
     }
 
     @Test
     void refusesAnAddressInCode() {
-        assertThatThrownBy(() -> SpringTests.load(InCode.class)).rootCause().hasMessageContainingAll("DataSource fixed", "tailrace.test.database=configured");
+        assertThatThrownBy(() -> SpringTests.load(InCode.class))
+                .rootCause()
+                .hasMessageContainingAll("DataSource fixed", "tailrace.test.database=configured");
     }
 
     @Test
     void leavesAConfiguredDatabaseUnmigrated() {
         try (var context = SpringTests.load(Configured.class)) {
-            assertThat(context.getBean(JdbcTemplate.class).queryForList("SELECT nspname FROM pg_namespace", String.class)).doesNotContain("tailrace");
+            assertThat(context.getBean(JdbcTemplate.class)
+                            .queryForList("SELECT nspname FROM pg_namespace", String.class))
+                    .doesNotContain("tailrace");
         }
     }
 
     private static JdbcTemplate requireMigrated(ApplicationContext context) {
         JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
-        assertThat(jdbc.queryForList("SELECT event_name FROM tailrace.outbox", String.class)).containsExactly("shop.opened");
+        assertThat(jdbc.queryForList("SELECT event_name FROM tailrace.outbox", String.class))
+                .containsExactly("shop.opened");
         assertThat(jdbc.queryForList("TABLE pg_replication_slots")).isEmpty();
         return jdbc;
     }
@@ -99,13 +111,15 @@ class TemporaryDatabaseTest {
         return container.jdbcUrl(database) + "&sslmode=disable";
     }
 
-    @EnableAutoConfiguration(excludeName = "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration")
+    @EnableAutoConfiguration(
+            excludeName = "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration")
     static class Application {}
 
     static class ProductionUrl implements ApplicationContextInitializer<ConfigurableApplicationContext> {
         @Override
         public void initialize(ConfigurableApplicationContext context) {
-            Map<String, Object> url = Map.of("production.url", production.jdbcUrl() + "&currentSchema=shop", "spring.flyway.schemas", "shop");
+            Map<String, Object> url = Map.of(
+                    "production.url", production.jdbcUrl() + "&currentSchema=shop", "spring.flyway.schemas", "shop");
             context.getEnvironment().getPropertySources().addLast(new MapPropertySource("deployment", url));
         }
     }

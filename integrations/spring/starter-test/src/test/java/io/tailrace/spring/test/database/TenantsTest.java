@@ -1,41 +1,42 @@
 package io.tailrace.spring.test.database;
 
-import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
-import org.junit.jupiter.api.AfterEach;
-import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.context.annotation.Bean;
-import java.sql.Connection;
-import org.springframework.test.context.ContextConfiguration;
-import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
-import javax.sql.DataSource;
-import java.time.Duration;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import jakarta.persistence.Entity;
-import jakarta.persistence.EntityManager;
-import io.tailrace.client.Event;
-import org.springframework.boot.hibernate.autoconfigure.HibernatePropertiesCustomizer;
-import jakarta.persistence.Id;
-import org.springframework.context.annotation.Import;
-import java.time.Instant;
-import org.springframework.jdbc.core.JdbcTemplate;
-import java.util.List;
-import java.util.Objects;
-import io.tailrace.executor.method.OnEvent;
-import org.springframework.transaction.annotation.Propagation;
-import io.tailrace.executor.method.Retry;
-import io.tailrace.testing.Run;
-import java.sql.SQLException;
-import org.junit.jupiter.api.Tag;
-import io.tailrace.client.TailraceEvent;
-import io.tailrace.spring.TailraceTemplate;
-import io.tailrace.spring.test.TailraceTest;
-import io.tailrace.testing.TailraceTesting;
-import io.tailrace.spring.TenantHolder;
-import org.junit.jupiter.api.Test;
-import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.transaction.annotation.Transactional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.client.Event;
+import io.tailrace.client.TailraceEvent;
+import io.tailrace.executor.method.OnEvent;
+import io.tailrace.executor.method.Retry;
+import io.tailrace.spring.TailraceTemplate;
+import io.tailrace.spring.TenantHolder;
+import io.tailrace.spring.test.TailraceTest;
+import io.tailrace.testing.Run;
+import io.tailrace.testing.TailraceTesting;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.Id;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
+import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.hibernate.autoconfigure.HibernatePropertiesCustomizer;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.test.context.ContextConfiguration;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Drains an application with a schema for each tenant. */
 @Tag("servers")
@@ -61,16 +62,24 @@ class TenantsTest {
     @TailraceTest
     @ContextConfiguration(classes = Shop.class)
     static class Cases {
-        @Autowired TailraceTesting testing;
-        @Autowired TailraceTemplate tailrace;
-        @Autowired TransactionTemplate transactions;
-        @Autowired JdbcTemplate jdbc;
+        @Autowired
+        TailraceTesting testing;
+
+        @Autowired
+        TailraceTemplate tailrace;
+
+        @Autowired
+        TransactionTemplate transactions;
+
+        @Autowired
+        JdbcTemplate jdbc;
 
         void refusesASecondTenant() throws SQLException {
             place("north", 7);
             assertThat(testing.drain().only().error()).isEmpty();
             place("south", 8);
-            assertThatThrownBy(testing::drain).hasMessageContainingAll("tenant south", "opened for north", "NOT_SUPPORTED");
+            assertThatThrownBy(testing::drain)
+                    .hasMessageContainingAll("tenant south", "opened for north", "NOT_SUPPORTED");
             assertThat(invoices("north")).contains(7).doesNotContain(8);
         }
 
@@ -83,7 +92,9 @@ class TenantsTest {
             place("south", 2);
             place("south", -3);
 
-            assertThat(testing.drain()).map(Run::outcome).containsExactly(Run.Outcome.COMPLETED, Run.Outcome.COMPLETED, Run.Outcome.FAILED);
+            assertThat(testing.drain())
+                    .map(Run::outcome)
+                    .containsExactly(Run.Outcome.COMPLETED, Run.Outcome.COMPLETED, Run.Outcome.FAILED);
             assertThat(invoices("north")).containsExactly(1);
             assertThat(invoices("south")).containsExactly(2);
             assertThat(TENANT.get()).isNull();
@@ -93,7 +104,8 @@ class TenantsTest {
 
         private void place(String tenant, int id) {
             TENANT.set(tenant);
-            transactions.executeWithoutResult(status -> tailrace.publish(Event.of("sales.placed").key(tenant).json("{\"id\":" + id + "}")));
+            transactions.executeWithoutResult(status ->
+                    tailrace.publish(Event.of("sales.placed").key(tenant).json("{\"id\":" + id + "}")));
             TENANT.remove();
         }
 
@@ -107,7 +119,8 @@ class TenantsTest {
 
     @Entity(name = "invoice")
     static class Invoice {
-        @Id int id;
+        @Id
+        int id;
     }
 
     @EnableAutoConfiguration
