@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
@@ -129,7 +130,7 @@ public final class EngineVerbs extends Verb.Group {
                     operator.by,
                     note);
             try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
-                RecoveryReport report = new EngineOperations(loadedConfig)
+                RecoveryReport report = new EngineOperations(TopicDefaults.fit(loadedConfig).map(loadedConfig::with).orElse(loadedConfig))
                         .recover(request, Clock.systemUTC(), line -> err().println(line));
                 log.complete(published(report));
                 printReport(output, report);

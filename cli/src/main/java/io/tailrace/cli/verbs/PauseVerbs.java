@@ -142,7 +142,7 @@ final class PauseVerbs {
     /** The positional arguments: a subscription and optional event names. */
     static final class SubscriptionArguments {
 
-        @Parameters(index = "0", paramLabel = "<subscription>", description = "The name of a configured subscription.")
+        @Parameters(index = "0", paramLabel = "<subscription>", description = "The name of a subscription.")
         private String name;
 
         @Parameters(

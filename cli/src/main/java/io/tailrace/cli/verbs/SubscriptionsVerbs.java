@@ -104,7 +104,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
         @Mixin
         private final TimeWindowOptions windowOptions = new TimeWindowOptions();
 
-        @Parameters(paramLabel = "<subscription>", description = "The name of a configured subscription.")
+        @Parameters(paramLabel = "<subscription>", description = "The name of a subscription.")
         private String name;
 
         @Option(

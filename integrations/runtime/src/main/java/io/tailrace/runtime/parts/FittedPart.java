@@ -114,7 +114,10 @@ final class FittedPart implements Part {
         if (topics.partitions() != config.topics().partitions()) {
             LOG.info("The {} uses the namespace's existing count: topics.partitions={}", name(), topics.partitions());
         }
-        part.close();
+        // A part holds nothing before its start, and closing it would log a stop.
+        if (part.health().state() != State.NEW) {
+            part.close();
+        }
         part = factory.apply(config.with(topics).with(Objects.requireNonNullElse(reloaded, config.router())));
         return true;
     }
