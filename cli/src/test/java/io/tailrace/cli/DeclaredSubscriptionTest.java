@@ -94,6 +94,7 @@ class DeclaredSubscriptionTest {
                 run("dlq", "replay", "--name=sales.placed", option);
                 WAIT.until(() -> cards.size() == 2);
                 assertThat(cards).containsOnly(4711);
+                run("engine", "check", "--config=" + directory.resolve("application.yml"));
             }
             WAIT.until(() -> Discovery.RUNNING.complete(config).subscriptions().isEmpty());
             run("subscriptions", "pause", "billing", option);

@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.cli.movein.MovedTableAdmin;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.MultiSourceOption;
@@ -302,8 +303,8 @@ public final class DbVerbs extends Verb.Group {
      */
     private static List<String> engineRefusals(ConfigOption configOption, TailraceConfig config, PrintWriter err)
             throws SQLException {
-        EngineOperations engine = new EngineOperations(config);
         Optional<String> kafkaProblem = configOption.probe(ServerProbe.KAFKA, config);
+        EngineOperations engine = new EngineOperations(kafkaProblem.isEmpty() ? TopicDefaults.fitted(config) : config);
         kafkaProblem.ifPresent(
                 reason -> err.println("note: the slot is not compared with the position in Kafka: " + reason));
         try {

@@ -44,7 +44,7 @@ public final class EngineVerbs extends Verb.Group {
         @Override
         public Integer call() throws SQLException {
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA);
-            List<String> refusals = new ArrayList<>(new EngineOperations(loadedConfig).refusals());
+            List<String> refusals = new ArrayList<>(new EngineOperations(TopicDefaults.fitted(loadedConfig)).refusals());
             refusals.addAll(MovedTableVerbs.problems(loadedConfig.source()));
             if (output.isJson()) {
                 output.printList(
@@ -130,7 +130,7 @@ public final class EngineVerbs extends Verb.Group {
                     operator.by,
                     note);
             try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
-                RecoveryReport report = new EngineOperations(TopicDefaults.fit(loadedConfig).map(loadedConfig::with).orElse(loadedConfig))
+                RecoveryReport report = new EngineOperations(TopicDefaults.fitted(loadedConfig))
                         .recover(request, Clock.systemUTC(), line -> err().println(line));
                 log.complete(published(report));
                 printReport(output, report);

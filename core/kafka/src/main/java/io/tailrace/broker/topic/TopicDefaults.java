@@ -61,6 +61,13 @@ public final class TopicDefaults {
         }
     }
 
+    /** Returns the configuration with which an engine would start, for the verbs that act or judge in its place. */
+    public static TailraceConfig fitted(TailraceConfig config) {
+        return dependOnCluster(config)
+                ? fit(config.with(ClientSettings.withPatience(config.kafka()))).map(config::with).orElse(config)
+                : config;
+    }
+
     /** Returns the settings with the namespace's partition count, unless the configuration states one. */
     public static TopicsConfig fitPartitions(Admin admin, TailraceConfig config) {
         TopicsConfig topics = config.topics();

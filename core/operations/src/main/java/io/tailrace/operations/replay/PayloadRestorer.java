@@ -12,7 +12,6 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
-import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
@@ -145,19 +144,8 @@ final class PayloadRestorer implements AutoCloseable {
         Map<String, Optional<StoredEvent>> rows =
                 lookupOf(letter).isRaw() ? Map.of() : queryOutbox(CONTENT, List.of(letter), StoredEvent::of);
         return rows.getOrDefault(letter.key(), Optional.empty())
-                .map(row -> mayBeScrubbed(letter, row) ? readRawTopic(letter).orElse(row) : row)
                 .or(() -> readRawTopic(letter))
                 .flatMap(event -> restore(letter, event));
-    }
-
-    /** An event that was delivered before its subscription first ran has lost its secrets in the outbox. */
-    private boolean mayBeScrubbed(DeadLetter letter, StoredEvent row) {
-        SecretPaths paths = config.redact().secrets().ofEvent(letter.name());
-        Bytes payload = row.payload();
-        String type = letter.headers().text(HeaderName.CONTENT_TYPE).orElse(null);
-        return letter.isFromSubscription()
-                && !paths.isEmpty()
-                && (payload == null || paths.redact(payload, type).equals(Optional.of(payload)));
     }
 
     private Optional<DeadLetter> restore(DeadLetter letter, StoredEvent event) {
