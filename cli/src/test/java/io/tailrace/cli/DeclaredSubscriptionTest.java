@@ -56,7 +56,11 @@ class DeclaredSubscriptionTest {
 
     @Test
     void processesThatLackItKeepItsSecretsAndReplayItsDeadLetters(Stack stack) throws Exception {
-        Path file = write(stack, "platform", stack.bootstrapServers(), "topics: {partitions: 1}\nredact: {events: {'*': [card]}}");
+        Path file = write(
+                stack,
+                "platform",
+                stack.bootstrapServers(),
+                "topics: {partitions: 1}\nredact: {events: {'*': [card]}}");
         String option = "--config=" + file;
         TailraceConfig config = migrate(stack, file);
         SqlRunner sql = new SqlRunner(stack.jdbcUrl());
@@ -64,16 +68,18 @@ class DeclaredSubscriptionTest {
                 RunningConsole console = RunningConsole.startForDevelopment(config)) {
             awaitReady(platform);
             assertThat(page(console, "dead-letters")).doesNotContain("billing");
-                String withSecret = "SELECT event_name FROM tailrace.outbox WHERE payload::text LIKE '%4711%'";
+            String withSecret = "SELECT event_name FROM tailrace.outbox WHERE payload::text LIKE '%4711%'";
             // Nobody needs this event yet, so its replay must find the secret in the raw topic.
             publish(stack, "sales.placed");
             WAIT.until(() -> sql.texts(withSecret).isEmpty());
-            try (Tailrace application = application(write(stack, "application", stack.bootstrapServers(), "")).start()) {
+            try (Tailrace application = application(write(stack, "application", stack.bootstrapServers(), ""))
+                    .start()) {
                 awaitReady(application);
                 WAIT.until(() -> page(console, "dead-letters").contains("the ledger is closed"));
                 WAIT.until(() -> page(console, "").contains("Subscription billing"));
                 assertThat(run("dlq", "list", option)).contains("billing");
-                assertThat(Discovery.RUNNING.complete(config).subscriptionNames()).containsExactly("billing");
+                assertThat(Discovery.RUNNING.complete(config).subscriptionNames())
+                        .containsExactly("billing");
 
                 isMended.set(true);
                 // As the console does, with the configuration of its start.
@@ -151,13 +157,19 @@ class DeclaredSubscriptionTest {
     }
 
     private static void publish(Stack stack, String name) throws SQLException {
-        stack.execute("INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('%s', 'k', '{\"card\":4711}')".formatted(name));
+        stack.execute(
+                "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('%s', 'k', '{\"card\":4711}')"
+                        .formatted(name));
     }
 
     private static TailraceConfig migrate(Stack stack, Path file) throws SQLException {
         TailraceConfig config = ConfigFile.read(file);
         try (Connection connection = stack.connect()) {
-            Schema.migrate(connection, config.source().tables(), Scope.ALL, Ownership.of(config.namespace(), config.source().name()));
+            Schema.migrate(
+                    connection,
+                    config.source().tables(),
+                    Scope.ALL,
+                    Ownership.of(config.namespace(), config.source().name()));
         }
         return config;
     }
@@ -169,7 +181,8 @@ class DeclaredSubscriptionTest {
                 kafka: {bootstrap-servers: '%s'}
                 router: {state-directory: '%s'}
                 console: {port: 0}
-                """.formatted(stack.namespace(), stack.postgres().port(), stack.database(), brokers, directory.resolve("state"));
+                """.formatted(
+                stack.namespace(), stack.postgres().port(), stack.database(), brokers, directory.resolve("state"));
         return Files.writeString(directory.resolve(name + ".yml"), text + more);
     }
 }

@@ -24,7 +24,8 @@ public final class DeclaredSettings {
         for (String name : handlers.events().subscriptions()) {
             if (!config.subscriptionNames().contains(name) && isIntended(name, config, handlers)) {
                 declared.putIfAbsent(
-                        List.of("subscriptions", name, "events"), handlers.events().patterns(name));
+                        List.of("subscriptions", name, "events"),
+                        handlers.events().patterns(name));
             }
         }
         return ConfigReader.complete(config, declared).match(complete -> complete, problems -> {
@@ -42,7 +43,8 @@ public final class DeclaredSettings {
         List<String> section = List.of("subscriptions", name);
         return handlers.events().hasMethod(name)
                 || config.stated().omitsEventsOf(name)
-                || handlers.declared().keySet().stream().anyMatch(path -> Collections.indexOfSubList(path, section) == 0)
+                || handlers.declared().keySet().stream()
+                        .anyMatch(path -> Collections.indexOfSubList(path, section) == 0)
                 || (config.subscriptions().isEmpty()
                         && !handlers.events().patterns(name).contains("*"));
     }

@@ -35,8 +35,16 @@ class DeclaredSettingsTest {
         TailraceConfig config = DeclaredSettings.apply(
                 read(Map.of(
                         "subscriptions", Map.of("billing", Map.of("workers", 4)),
-                        "limits", Map.of("partner", Map.of("rate", "1/s"), "slow", Map.of("subscription", "billing", "rate", "2/s")),
-                        "executor", Map.of("retry-by-name", Map.of("partner.tell", Map.of("base", "3s"), "*", Map.of("cap", "90s"))))),
+                        "limits",
+                                Map.of(
+                                        "partner",
+                                        Map.of("rate", "1/s"),
+                                        "slow",
+                                        Map.of("subscription", "billing", "rate", "2/s")),
+                        "executor",
+                                Map.of(
+                                        "retry-by-name",
+                                        Map.of("partner.tell", Map.of("base", "3s"), "*", Map.of("cap", "90s"))))),
                 HANDLERS);
 
         SubscriptionConfig billing = config.subscriptions().get(0);
@@ -80,7 +88,8 @@ class DeclaredSettingsTest {
         var rule = Map.of("pattern", "a.b", "topic", "shop.billing.dlq");
         TailraceConfig config = read(Map.of("router", Map.of("routes", Map.of("rules", List.of(rule)))));
 
-        assertThatThrownBy(() -> DeclaredSettings.apply(config, HANDLERS)).hasMessageContaining("is written by Tailrace");
+        assertThatThrownBy(() -> DeclaredSettings.apply(config, HANDLERS))
+                .hasMessageContaining("is written by Tailrace");
     }
 
     @Test
@@ -111,7 +120,15 @@ class DeclaredSettingsTest {
 
     private static TailraceConfig inCode() {
         TailraceConfig parts = read(Map.of());
-        return new TailraceConfig(parts.namespace(), parts.source(), parts.kafka(), parts.topics(), parts.engine(), parts.router(), parts.executor(), parts.http());
+        return new TailraceConfig(
+                parts.namespace(),
+                parts.source(),
+                parts.kafka(),
+                parts.topics(),
+                parts.engine(),
+                parts.router(),
+                parts.executor(),
+                parts.http());
     }
 
     private static TailraceConfig read(Map<String, ?> sections) {

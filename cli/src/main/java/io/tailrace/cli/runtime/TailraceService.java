@@ -58,7 +58,8 @@ public record TailraceService(
                         Clock.systemUTC(),
                         () -> Runtime.getRuntime().halt(CdcEngine.HALT_STATUS)))
                 .toList();
-        try (tracing; RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).start();
+        try (tracing;
+                RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).start();
                 ConfigReloader reloader = watchFile(running);
                 MonitoringServer http = config.http().enabled()
                         ? MonitoringServer.start(config.http(), metrics::scrape, running::all)
@@ -88,7 +89,11 @@ public record TailraceService(
     private ConfigReloader watchFile(RunningParts running) {
         Path path = configOption.file();
         ConfigReloader reloader = new ConfigReloader(
-                () -> TextFile.read(path), text -> DeclaredSettings.apply(configOption.reread(text), jars.handlers()), config, running::reload, ConfigReloader.POLL_INTERVAL);
+                () -> TextFile.read(path),
+                text -> DeclaredSettings.apply(configOption.reread(text), jars.handlers()),
+                config,
+                running::reload,
+                ConfigReloader.POLL_INTERVAL);
         ReloadSignal.install(reloader::requestReload);
         return reloader;
     }

@@ -44,7 +44,8 @@ public final class EngineVerbs extends Verb.Group {
         @Override
         public Integer call() throws SQLException {
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA);
-            List<String> refusals = new ArrayList<>(new EngineOperations(TopicDefaults.fitted(loadedConfig)).refusals());
+            List<String> refusals =
+                    new ArrayList<>(new EngineOperations(TopicDefaults.fitted(loadedConfig)).refusals());
             refusals.addAll(MovedTableVerbs.problems(loadedConfig.source()));
             if (output.isJson()) {
                 output.printList(

@@ -50,9 +50,7 @@ public final class StatusVerb extends Verb.WithOutput {
 
         StatusCollector.StatusReport report = new StatusCollector(
                         loadedConfig.with(ClientSettings.withPatience(loadedConfig.kafka())), Clock.systemUTC())
-                .collect(
-                        perSource -> config.probe(ServerProbe.POSTGRES, perSource),
-                        kafkaProblem);
+                .collect(perSource -> config.probe(ServerProbe.POSTGRES, perSource), kafkaProblem);
         Map<String, EngineCheckResult> engines = checkEngines(loadedConfig, report);
         boolean refused =
                 engines.values().stream().anyMatch(engine -> !engine.refusals().isEmpty());

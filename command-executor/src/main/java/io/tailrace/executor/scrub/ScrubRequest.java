@@ -77,7 +77,8 @@ record ScrubRequest(
         return isOfDeliveredEvent()
                 && RowName.event(row.name())
                         .name()
-                        .filter(name -> subscription.takes(name, name.version(version).orElse(1)))
+                        .filter(name ->
+                                subscription.takes(name, name.version(version).orElse(1)))
                         .isPresent();
     }
 

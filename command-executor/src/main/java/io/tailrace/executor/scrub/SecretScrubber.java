@@ -217,7 +217,8 @@ public final class SecretScrubber implements AutoCloseable {
         deferred.addAll(failed);
     }
 
-    private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records, RecordedSubscriptions.Follower recorded) {
+    private List<ScrubRequest> requests(
+            ConsumerRecords<byte[], byte[]> records, RecordedSubscriptions.Follower recorded) {
         List<ScrubRequest> requests = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : records) {
             ScrubRequest.decode(record, config.ceSource(), secrets).ifPresent(requests::add);

@@ -82,7 +82,8 @@ public record RecordRedactor(
                         && !secrets.ofEvent(event.name()).isEmpty()
                         && !isSubscribed(event)
                         && !event.name().equals(VerbatimHeaders.EVENT_NAME)
-                ? Optional.of(scrubRequest(event, Topics.EVENTS, doneHeaders(event).put(HeaderName.CE_EVENTVERSION, versionOf(event))))
+                ? Optional.of(scrubRequest(
+                        event, Topics.EVENTS, doneHeaders(event).put(HeaderName.CE_EVENTVERSION, versionOf(event))))
                 : Optional.empty();
     }
 

@@ -63,7 +63,8 @@ public final class ConfigReader {
         return declared.isEmpty() ? new Valid(config) : config.stated().complete(config, declared);
     }
 
-    private static Value<TailraceConfig> readConfig(ConfigSection root, Map<String, ?> tree, Surroundings surroundings) {
+    private static Value<TailraceConfig> readConfig(
+            ConfigSection root, Map<String, ?> tree, Surroundings surroundings) {
         Value<Namespace> namespace =
                 root.build(ConfigKeys.NAMESPACE, () -> new Namespace(root.get(ConfigKeys.NAMESPACE)));
         Value<List<SourceConfig>> sources = SourceConfigReader.read(root);
@@ -185,7 +186,9 @@ public final class ConfigReader {
                 switchedOff,
                 section.get(ConfigKeys.EXTERNAL_LEASE),
                 valuesOf(webhooks),
-                new DeadLetterPolicy(section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER), handlers.orElse(HandlerSettings.NONE).onDeadLetterByName()),
+                new DeadLetterPolicy(
+                        section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER),
+                        handlers.orElse(HandlerSettings.NONE).onDeadLetterByName()),
                 readMissingHandlerTimeout(section)));
     }
 

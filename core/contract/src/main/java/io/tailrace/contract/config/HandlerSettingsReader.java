@@ -112,7 +112,8 @@ final class HandlerSettingsReader {
         }
         Value<LimitConfig> limit = LimitsReader.read(name, section);
         if (section.has("commands")
-                || subscriptions.containsKey(section.value(ConfigKeys.LIMIT_SUBSCRIPTION).orElse(""))) {
+                || subscriptions.containsKey(
+                        section.value(ConfigKeys.LIMIT_SUBSCRIPTION).orElse(""))) {
             limits.putIfAbsent(name, limit);
         } else {
             defer(

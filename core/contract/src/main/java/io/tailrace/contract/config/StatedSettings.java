@@ -38,7 +38,9 @@ public final class StatedSettings {
     private void collect(List<String> path, @Nullable Object node) {
         if (node instanceof Map<?, ?> section && !section.isEmpty()) {
             section.forEach((name, child) -> collect(
-                    Stream.concat(path.stream(), Stream.of(String.valueOf(name))).toList(), child));
+                    Stream.concat(path.stream(), Stream.of(String.valueOf(name)))
+                            .toList(),
+                    child));
         } else if (entryOf(path).isPresent() || path.get(0).equals("topics")) {
             values.put(path, node == null ? Map.of() : node);
         }

@@ -79,12 +79,13 @@ class LimitsReaderTest {
     @Test
     void needsKnownChannel() {
         assertThat(incomplete(Map.of("rate", "5/s"))).contains("set commands or subscription");
-        assertThat(incomplete(Map.of("rate", "5/s", "subscription", "mailer")))
-                .contains("configured subscriptions");
+        assertThat(incomplete(Map.of("rate", "5/s", "subscription", "mailer"))).contains("configured subscriptions");
     }
 
     private static String incomplete(Map<String, Object> keys) {
-        return ConfigFixture.read(ConfigFixture.minimalWith("limits.a", keys)).incomplete().toString();
+        return ConfigFixture.read(ConfigFixture.minimalWith("limits.a", keys))
+                .incomplete()
+                .toString();
     }
 
     private static String problems(String name, Map<String, Object> keys) {

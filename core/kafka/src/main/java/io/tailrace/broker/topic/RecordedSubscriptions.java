@@ -96,11 +96,14 @@ public record RecordedSubscriptions(TailraceConfig config) {
                 Map<TopicPartition, Long> from =
                         end < position ? scanner.beginningOffsets(List.of(partition)) : Map.of(partition, position);
                 scanner.read(from, ends, OperationsTopic.READ_TIMEOUT, record -> {
-                    String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
+                    String key =
+                            record.key() == null ? "" : Bytes.of(record.key()).utf8();
                     if (key.startsWith(PREFIX)) {
                         entries.put(
                                 key.substring(PREFIX.length()),
-                                record.value() == null ? "" : Bytes.of(record.value()).utf8());
+                                record.value() == null
+                                        ? ""
+                                        : Bytes.of(record.value()).utf8());
                     }
                 });
                 position = end;

@@ -64,7 +64,9 @@ public final class TopicDefaults {
     /** Returns the configuration with which an engine would start, for the verbs that act or judge in its place. */
     public static TailraceConfig fitted(TailraceConfig config) {
         return dependOnCluster(config)
-                ? fit(config.with(ClientSettings.withPatience(config.kafka()))).map(config::with).orElse(config)
+                ? fit(config.with(ClientSettings.withPatience(config.kafka())))
+                        .map(config::with)
+                        .orElse(config)
                 : config;
     }
 
@@ -95,7 +97,8 @@ public final class TopicDefaults {
                         .map(topic -> topic.partitions().size())
                         .collect(Collectors.toSet());
                 return counts.stream()
-                        .filter(count -> counts.size() == 1 && count < config.topics().partitions())
+                        .filter(count ->
+                                counts.size() == 1 && count < config.topics().partitions())
                         .findAny();
             });
         } catch (TopicAuthorizationException e) {
@@ -135,6 +138,11 @@ public final class TopicDefaults {
 
     private static TopicsConfig with(TopicsConfig topics, int partitions, int replication, int minInsync) {
         return new TopicsConfig(
-                partitions, replication, minInsync, topics.autoCreate(), topics.maxMessageBytes(), topics.rawRetention());
+                partitions,
+                replication,
+                minInsync,
+                topics.autoCreate(),
+                topics.maxMessageBytes(),
+                topics.rawRetention());
     }
 }

@@ -29,7 +29,8 @@ class TopicDefaultsTest {
         stack.createTopic("operations", 1);
         stack.createTopic("commands", 4);
         assertThat(fit(config(stack, servers, Map.of("replication", 1)))).containsExactly(4, 1, 1);
-        assertThat(fit(config(stack, servers, Map.of("partitions", 12, "replication", 3)))).containsExactly(12, 3, 2);
+        assertThat(fit(config(stack, servers, Map.of("partitions", 12, "replication", 3))))
+                .containsExactly(12, 3, 2);
 
         try (Admin admin = stack.admin()) {
             new PartitionCountCheck(admin, config(stack, servers, Map.of("partitions", 2))).storeCount();

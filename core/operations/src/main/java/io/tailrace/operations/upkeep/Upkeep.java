@@ -216,7 +216,8 @@ public final class Upkeep implements Part {
     private void runPass(Job job, Connection session) throws SQLException {
         switch (job) {
             case RECONCILE -> reconcile(session);
-            case RETENTION -> new RetentionJob(Discovery.RUNNING.tryToComplete(config), metrics, clock).runPass(session, stop);
+            case RETENTION ->
+                new RetentionJob(Discovery.RUNNING.tryToComplete(config), metrics, clock).runPass(session, stop);
         }
     }
 

@@ -116,7 +116,8 @@ final class VerifyJob {
         long startNanos = System.nanoTime();
         State state = records.read();
         metrics.recordAlarm(state.alarm());
-        Verifier verifier = new Verifier(Discovery.RUNNING.complete(config), clock, line -> LOG.debug("Verifying {}: {}", source, line));
+        Verifier verifier = new Verifier(
+                Discovery.RUNNING.complete(config), clock, line -> LOG.debug("Verifying {}: {}", source, line));
         Instant start = clock.instant();
         Cursor cursor =
                 state.cursor().orElse(new Cursor(start.minus(config.verify().every()), false));

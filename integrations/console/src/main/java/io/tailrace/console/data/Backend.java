@@ -74,7 +74,8 @@ public final class Backend implements AutoCloseable {
 
     /** Looks for subscriptions in the background. Waits only if a request names a channel that is not known yet. */
     public void refreshConfig(Optional<String> channel) {
-        boolean isUnknown = channel.filter(name -> !current.channels().contains(name)).isPresent();
+        boolean isUnknown =
+                channel.filter(name -> !current.channels().contains(name)).isPresent();
         if (isUnknown) {
             discovered.invalidate();
         }

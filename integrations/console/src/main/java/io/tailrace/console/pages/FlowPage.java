@@ -142,11 +142,13 @@ public final class FlowPage {
         Map<String, Double> rates = new LinkedHashMap<>();
         previous.getAndSet(Optional.of(progress))
                 .filter(earlier -> isRecent(earlier, progress.at()))
-                .filter(earlier -> earlier.groups().keySet().equals(progress.groups().keySet()))
+                .filter(earlier ->
+                        earlier.groups().keySet().equals(progress.groups().keySet()))
                 .ifPresent(earlier -> {
                     Iterator<Stage> before = stages(sampled, earlier).iterator();
                     Duration elapsed = Duration.between(earlier.at(), progress.at());
-                    stages(sampled, progress).forEach(stage -> rates.put(stage.name(), stage.rateSince(before.next(), elapsed)));
+                    stages(sampled, progress)
+                            .forEach(stage -> rates.put(stage.name(), stage.rateSince(before.next(), elapsed)));
                     // The first stage is an engine.
                     rate.add(progress.at(), rates.values().iterator().next());
                 });

@@ -45,7 +45,8 @@ final class FittedPart implements Part {
         this.config = config;
         this.factory = factory;
         this.part = factory.apply(config);
-        this.retries = BackgroundLoop.every("tailrace-" + part.name() + "-fit", RETRY_INTERVAL, this::retry, this::fail);
+        this.retries =
+                BackgroundLoop.every("tailrace-" + part.name() + "-fit", RETRY_INTERVAL, this::retry, this::fail);
     }
 
     /** @param factory creates an unstarted part */

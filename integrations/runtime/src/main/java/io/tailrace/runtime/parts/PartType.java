@@ -33,7 +33,9 @@ public enum PartType {
      * @param onStuck runs if Debezium does not stop, which only the end of the process resolves
      */
     public Part create(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock, Runnable onStuck) {
-        return FittedPart.of(DeclaredSettings.apply(config, handlers), fitted -> createWith(fitted, handlers, metrics, clock, onStuck));
+        return FittedPart.of(
+                DeclaredSettings.apply(config, handlers),
+                fitted -> createWith(fitted, handlers, metrics, clock, onStuck));
     }
 
     private Part createWith(

@@ -180,7 +180,10 @@ public final class ReplayJobs implements AutoCloseable {
     /** @param choose returns the job to change, given the channel's jobs, or refuses */
     private synchronized ReplayJob change(
             String channel, State state, String detail, Function<List<ReplayJob>, ReplayJob> choose) {
-        require(config.channels().contains(channel) || Discovery.RECORDED.complete(config).channels().contains(channel), "channel " + channel + " is not in this configuration");
+        require(
+                config.channels().contains(channel)
+                        || Discovery.RECORDED.complete(config).channels().contains(channel),
+                "channel " + channel + " is not in this configuration");
         // The first check keeps a refused request from fencing the running job.
         ReplayJob job = choose.apply(jobsOf(channel));
         ReplayStore.Writer writer = store.takeOver(channel);
