@@ -13,7 +13,7 @@ import io.tailrace.spring.test.TailraceTest;
 import io.tailrace.testing.Run;
 import io.tailrace.testing.TailraceTesting;
 import jakarta.persistence.Entity;
-import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -33,6 +33,7 @@ import org.springframework.boot.hibernate.autoconfigure.HibernatePropertiesCusto
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.test.context.ContextConfiguration;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -140,12 +141,12 @@ class TenantsTest {
         }
     }
 
-    record Billing(EntityManager entities) {
+    record Billing(EntityManagerFactory factory) {
         @OnEvent(subscription = "billing", retry = @Retry(base = "1h", cap = "1h"))
         public void bill(Placed order) {
             var invoice = new Invoice();
             invoice.id = order.id();
-            entities.persist(invoice);
+            SharedEntityManagerCreator.createSharedEntityManager(factory).persist(invoice);
         }
     }
 
