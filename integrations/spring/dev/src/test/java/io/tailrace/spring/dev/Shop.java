@@ -1,5 +1,7 @@
 package io.tailrace.spring.dev;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import org.springframework.context.annotation.Bean;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.executor.method.OnEvent;
 import io.tailrace.spring.TailraceTemplate;
@@ -25,6 +27,11 @@ class Shop {
 
     @TailraceEvent("sales.order-placed")
     record OrderPlaced(long order) {}
+
+    @Bean
+    static ObjectMapper mapper() {
+        return new ObjectMapper();
+    }
 
     @OnEvent(subscription = "invoicing")
     void invoice(OrderPlaced event) {
