@@ -93,7 +93,8 @@ public final class ApplicationStack {
                 RunningConsole console = RunningConsole.startForDevelopment(config)) {
             shutdown.onStopTimeout(() -> stack.postgres().stopImmediate());
             DevConfig.prepareDatabase(stack, config);
-            String ready = "ready %d %d %s".formatted(stack.postgres().port(), stack.broker().port(), console.url());
+            String ready = "ready %d %d %s"
+                    .formatted(stack.postgres().port(), stack.broker().port(), console.url());
             return new TailraceService(config, parts, jars, ConfigOption.of(file))
                     .run(shutdown, out, () -> out.println(ready));
         }
@@ -110,7 +111,9 @@ public final class ApplicationStack {
                         .port(DevConfig.kafkaPort(config))
                         // Kafka's default, on which the application's own listeners and producers may rely.
                         .setting("auto.create.topics.enable", "true")
-                        .setting("num.partitions", Integer.toString(config.topics().partitions()))
+                        .setting(
+                                "num.partitions",
+                                Integer.toString(config.topics().partitions()))
                         .stopOnExit(false));
     }
 

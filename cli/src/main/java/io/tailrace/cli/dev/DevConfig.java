@@ -39,10 +39,11 @@ public final class DevConfig {
             Files.writeString(
                     file,
                     initialYaml(
-                            ports.postgres == null ? freePort(POSTGRES_PORT) : ports.postgres,
-                            ports.kafka == null ? freePort(KAFKA_PORT) : ports.kafka,
-                            ports.http == null ? freePort(HTTP_PORT) : ports.http,
-                            stateDirectory(dataDirectory)) + (ports.console == null ? "" : "console:\n  port: " + ports.console + "\n"));
+                                    ports.postgres == null ? freePort(POSTGRES_PORT) : ports.postgres,
+                                    ports.kafka == null ? freePort(KAFKA_PORT) : ports.kafka,
+                                    ports.http == null ? freePort(HTTP_PORT) : ports.http,
+                                    stateDirectory(dataDirectory))
+                            + (ports.console == null ? "" : "console:\n  port: " + ports.console + "\n"));
         }
         TailraceConfig config = ConfigFile.read(file);
         if (config.sources().size() > 1) {

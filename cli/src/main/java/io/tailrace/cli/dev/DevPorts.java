@@ -43,7 +43,9 @@ final class DevPorts {
     void requireValid() {
         Set<Integer> given = new HashSet<>();
         for (Integer port : Arrays.<@Nullable Integer>asList(postgres, kafka, http, console)) {
- if (port == null) { continue; }
+            if (port == null) {
+                continue;
+            }
             if (port < 1 || port > 65_535) {
                 throw new UsageError("a port must be 1 to 65535, is " + port);
             }
@@ -63,8 +65,8 @@ final class DevPorts {
 
     private static void requireSame(@Nullable Integer given, int configured, String key, Path file) {
         if (given != null && given != configured) {
-            throw new UsageError("an earlier start chose port %d; to use %d, set %s in %s"
-                    .formatted(configured, given, key, file));
+            throw new UsageError(
+                    "an earlier start chose port %d; to use %d, set %s in %s".formatted(configured, given, key, file));
         }
     }
 }

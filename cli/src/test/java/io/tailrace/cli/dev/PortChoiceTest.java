@@ -33,7 +33,8 @@ class PortChoiceTest {
     @Test
     void refusesImpossiblePorts() {
         assertThatThrownBy(ports("--kafka-port=0")::requireValid).hasMessageContaining("1 to 65535");
-        assertThatThrownBy(ports("--kafka-port=7", "--http-port=7")::requireValid).hasMessageContaining("twice");
+        assertThatThrownBy(ports("--kafka-port=7", "--http-port=7")::requireValid)
+                .hasMessageContaining("twice");
     }
 
     @Test

@@ -38,8 +38,8 @@ final class SpringKeys {
                     "methods",
                     "Which handlers run with the row's user in Spring Security's context."),
             key("tracing.enabled", Kind.BOOLEAN, "true", "Whether writes and runs are reported as observations."),
-            key("dev.enabled", Kind.BOOLEAN, "true", "Whether the development dependency starts local servers."),
-            key("dev.data", Kind.TEXT, null, "The directory in which the local servers keep their data."),
+            key("dev.enabled", Kind.BOOLEAN, null, "Whether local servers start. By default they do unless the application names its own."),
+            key("dev.data", Kind.TEXT, ".tailrace/local", "The directory in which the local servers keep their data."),
             new KeyDefinition("test.database", Kind.CHOICE, List.of("temporary", "configured"), "temporary", "Whether the test starter gives tests a temporary database, or leaves the configured servers in place."));
 
     private SpringKeys() {}

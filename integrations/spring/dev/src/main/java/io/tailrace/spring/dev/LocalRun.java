@@ -65,8 +65,9 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
         }
         Optional<Path> project = Project.of(mainClass);
         if (project.isEmpty()) {
-            LOG.warn("Tailrace starts no local servers, because the application does not run from the classes of a Maven"
-                    + " or Gradle project. Leave tailrace-spring-boot-dev out of the package; see docs/use/local-runs.md.");
+            LOG.warn(
+                    "Tailrace starts no local servers, because the application does not run from the classes of a Maven"
+                            + " or Gradle project. Leave tailrace-spring-boot-dev out of the package; see docs/use/local-runs.md.");
             return;
         }
         Optional<String> own = enabled == null ? ownServer(context) : Optional.empty();
@@ -125,7 +126,9 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
         Map<String, Object> properties =
                 new OwnServers(context.getEnvironment(), context.getBeanFactory()).replacedBy(local);
         properties.putAll(settings.applyTo(local));
-        context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("tailraceLocalServers", properties));
+        context.getEnvironment()
+                .getPropertySources()
+                .addFirst(new MapPropertySource("tailraceLocalServers", properties));
         LOG.info("""
                 Tailrace's local servers run. Every user of this machine can reach them without a password.
                   Console     %s

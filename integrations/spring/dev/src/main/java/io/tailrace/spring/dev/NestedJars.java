@@ -68,7 +68,8 @@ final class NestedJars {
                 .toList();
         String content =
                 entries.stream().map(entry -> entry.getName() + entry.getCrc()).collect(Collectors.joining());
-        Path home = cache.resolve("dev-" + UUID.nameUUIDFromBytes((platform + content).getBytes(StandardCharsets.UTF_8)));
+        Path home =
+                cache.resolve("dev-" + UUID.nameUUIDFromBytes((platform + content).getBytes(StandardCharsets.UTF_8)));
         if (Files.isDirectory(home)) {
             return home;
         }

@@ -37,7 +37,9 @@ record OwnServers(Environment environment, ConfigurableListableBeanFactory beans
 
     /** Names a property with a server's address. */
     Optional<String> property() {
-        return Stream.concat(URLS.stream(), BROKERS.stream()).filter(this::isSet).findFirst();
+        return Stream.concat(URLS.stream(), BROKERS.stream())
+                .filter(this::isSet)
+                .findFirst();
     }
 
     /** Names a DataSource bean that the application defines. It may or may not follow Boot's properties. */
@@ -86,7 +88,8 @@ record OwnServers(Environment environment, ConfigurableListableBeanFactory beans
     }
 
     private boolean isAutoConfigured(String name) {
-        if (beans.containsBeanDefinition(name) && beans.getBeanDefinition(name) instanceof AnnotatedBeanDefinition bean) {
+        if (beans.containsBeanDefinition(name)
+                && beans.getBeanDefinition(name) instanceof AnnotatedBeanDefinition bean) {
             MethodMetadata method = bean.getFactoryMethodMetadata();
             return method != null && method.getDeclaringClassName().startsWith("org.springframework.boot.");
         }

@@ -35,7 +35,9 @@ final class Project {
 
     /** Returns the nearest directory with a build file. Container images have loose classes too, but no such file. */
     static Optional<Path> around(@Nullable URL classFile) {
-        if (classFile == null || !classFile.getProtocol().equals("file") || classFile.getPath().contains("/BOOT-INF/")) {
+        if (classFile == null
+                || !classFile.getProtocol().equals("file")
+                || classFile.getPath().contains("/BOOT-INF/")) {
             return Optional.empty();
         }
         try {

@@ -166,7 +166,8 @@ final class ServersProcess implements AutoCloseable {
         } catch (IOException e) {
             problems.add(e.toString());
         }
-        problems.add("Their process ended with status " + process.onExit().join().exitValue() + ".");
+        problems.add(
+                "Their process ended with status " + process.onExit().join().exitValue() + ".");
         String cause = String.join("\n", problems);
         if (!ready.completeExceptionally(new IOException(cause)) && !closed) {
             LOG.error("The local servers have stopped. Restart the application to start them again.\n" + cause);

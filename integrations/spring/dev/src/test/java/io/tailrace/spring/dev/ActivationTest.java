@@ -52,8 +52,12 @@ class ActivationTest {
 
         Files.createFile(root.resolve("pom.xml"));
         assertThat(Project.around(loose)).contains(root);
-        assertThat(Project.around(URI.create("jar:" + root.toUri() + "a.jar!/Main.class").toURL())).isEmpty();
-        assertThat(Project.around(root.resolve("BOOT-INF/classes/Main.class").toUri().toURL())).isEmpty();
+        assertThat(Project.around(
+                        URI.create("jar:" + root.toUri() + "a.jar!/Main.class").toURL()))
+                .isEmpty();
+        assertThat(Project.around(
+                        root.resolve("BOOT-INF/classes/Main.class").toUri().toURL()))
+                .isEmpty();
     }
 
     @Test
@@ -77,7 +81,8 @@ class ActivationTest {
 
     @Test
     void reportsAllMistakesBeforeAnythingStarts() {
-        TestPropertyValues.of("tailrace.namespace=../up", "tailrace.router.thraeds=2").applyTo(context);
+        TestPropertyValues.of("tailrace.namespace=../up", "tailrace.router.thraeds=2")
+                .applyTo(context);
         assertThatThrownBy(new LocalSettings(context, "dev")::namespace)
                 .hasMessageContainingAll("tailrace.namespace", "did you mean tailrace.router.threads");
     }

@@ -26,7 +26,9 @@ class LocalRunTest {
 
     @Test
     void serversOutliveRestartsFollowSettingsAndEndWithAKilledApplication() throws IOException {
-        try (ChildJvm shop = ChildJvm.of(Shop.class).property("tailrace.dev.data", data.toString()).start()) {
+        try (ChildJvm shop = ChildJvm.of(Shop.class)
+                .property("tailrace.dev.data", data.toString())
+                .start()) {
             shop.send("--first");
             shop.awaitLine("invoiced 1", TIMEOUT);
             shop.awaitLine("Console     http://127.0.0.1:", TIMEOUT);

@@ -35,12 +35,14 @@ class PipelineAnnotationTest {
 
     @Test
     void deliversByTheApplicationsSettingsOnServersThatEndWithTheContext() {
-        ApplicationContext loaded = new TestContextManager(Annotated.class).getTestContext().getApplicationContext();
+        ApplicationContext loaded =
+                new TestContextManager(Annotated.class).getTestContext().getApplicationContext();
         String data;
         try (var context = (ConfigurableApplicationContext) loaded) {
             Shop.place(context, 7);
 
-            await().atMost(TIMEOUT).until(() -> context.getBean(Shop.class).invoiced.contains(7L));
+            await().atMost(TIMEOUT)
+                    .until(() -> context.getBean(Shop.class).invoiced.contains(7L));
             JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
             assertThat(jdbc.queryForList("TABLE queue.outbox")).hasSize(1);
             String kafka = context.getEnvironment().getRequiredProperty("spring.kafka.consumer.bootstrap-servers");

@@ -1,7 +1,6 @@
 package io.tailrace.spring.dev;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import org.springframework.context.annotation.Bean;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.executor.method.OnEvent;
 import io.tailrace.spring.TailraceTemplate;
@@ -15,6 +14,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -41,7 +41,8 @@ class Shop {
 
     static void place(ApplicationContext context, long order) {
         context.getBean(TransactionTemplate.class)
-                .executeWithoutResult(status -> context.getBean(TailraceTemplate.class).publish(new OrderPlaced(order)));
+                .executeWithoutResult(
+                        status -> context.getBean(TailraceTemplate.class).publish(new OrderPlaced(order)));
     }
 
     /** Restarts in this JVM with each line of input as its argument, and places the next order. */
@@ -49,7 +50,9 @@ class Shop {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; ) {
             try (ConfigurableApplicationContext context = SpringApplication.run(Shop.class, line)) {
-                int earlier = context.getBean(JdbcTemplate.class).queryForList("TABLE tailrace.outbox").size();
+                int earlier = context.getBean(JdbcTemplate.class)
+                        .queryForList("TABLE tailrace.outbox")
+                        .size();
                 place(context, earlier + 1L);
                 line = in.readLine();
             }
