@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("servers")
 @Tag("ci")
 class LocalRunTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(4);

@@ -16,6 +16,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.context.TestContextManager;
 
+@Tag("servers")
 @Tag("ci")
 class PipelineAnnotationTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
