@@ -15,9 +15,9 @@ import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.payload.Payloads;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
-import io.tailrace.executor.payload.Payloads;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.config.InvalidConfigException;
@@ -238,7 +238,8 @@ public final class Tailrace implements AutoCloseable {
                 collect.accept(() -> KafkaPropertiesValidator.requireValid(config.kafka()));
             }
             if (parts.contains(PartType.EXECUTOR)) {
-                collect.accept(() -> ExecutorChecks.of(DeclaredSettings.apply(config, handlers), handlers, clock).forEach(collect));
+                collect.accept(() -> ExecutorChecks.of(DeclaredSettings.apply(config, handlers), handlers, clock)
+                        .forEach(collect));
             }
             return problems.stream().distinct().toList();
         }

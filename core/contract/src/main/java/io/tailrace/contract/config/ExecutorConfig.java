@@ -170,7 +170,18 @@ public record ExecutorConfig(
 
     /** Returns a copy with the given number of workers. */
     public ExecutorConfig withWorkers(int count) {
-        return new ExecutorConfig(count, retry, retryByName, handlerTimeout, onMissingHandler, stopTimeout, switchedOff, externalLease, webhooks, onDeadLetter, missingHandlerTimeout);
+        return new ExecutorConfig(
+                count,
+                retry,
+                retryByName,
+                handlerTimeout,
+                onMissingHandler,
+                stopTimeout,
+                switchedOff,
+                externalLease,
+                webhooks,
+                onDeadLetter,
+                missingHandlerTimeout);
     }
 
     /** Returns a copy with the given wait for a missing handler. */

@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param description in Markdown
  */
 public record KeyDefinition(
-        String path, Kind kind, List<String> choices, @Nullable String defaultValue, String description) {
+        String path,
+        Kind kind,
+        List<String> choices,
+        @Nullable String defaultValue,
+        String description) {
 
     /** The form of a key's value. */
     public enum Kind {

@@ -56,7 +56,9 @@ public final class DatabaseChoice {
             return primary;
         }
         List<PlatformTransactionManager> matching =
-                BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, PlatformTransactionManager.class).values().stream()
+                BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, PlatformTransactionManager.class)
+                        .values()
+                        .stream()
                         .filter(manager -> manages(manager, source))
                         .toList();
         if (matching.size() != 1) {

@@ -36,7 +36,8 @@ record PoolShare(Map<String, Integer> workers, int connections) {
             return new PoolShare(workers, sum(workers));
         }
         List<String> unset = workers.keySet().stream()
-                .filter(channel -> !isSet.test(keyOf(channel)) && !handlers.declared().containsKey(keyOf(channel)))
+                .filter(channel ->
+                        !isSet.test(keyOf(channel)) && !handlers.declared().containsKey(keyOf(channel)))
                 .toList();
         Map<String, Integer> set = new LinkedHashMap<>(workers);
         unset.forEach(set::remove);
@@ -51,7 +52,8 @@ record PoolShare(Map<String, Integer> workers, int connections) {
         for (int excess = sum(workers) - connections; excess > 0; excess--) {
             unset.stream()
                     .max(Comparator.comparingInt(channel -> workers.getOrDefault(channel, 0)))
-                    .ifPresent(largest -> workers.computeIfPresent(largest, (channel, count) -> Math.max(1, count - 1)));
+                    .ifPresent(
+                            largest -> workers.computeIfPresent(largest, (channel, count) -> Math.max(1, count - 1)));
         }
         return new PoolShare(workers, connections);
     }
@@ -70,7 +72,13 @@ record PoolShare(Map<String, Integer> workers, int connections) {
     private SubscriptionConfig resize(SubscriptionConfig given) {
         int count = workers.getOrDefault(given.name(), given.workers());
         return new SubscriptionConfig(
-                given.name(), given.events(), given.from(), count, given.retry(), given.onDeadLetter(), given.missing());
+                given.name(),
+                given.events(),
+                given.from(),
+                count,
+                given.retry(),
+                given.onDeadLetter(),
+                given.missing());
     }
 
     private static List<String> keyOf(String channel) {

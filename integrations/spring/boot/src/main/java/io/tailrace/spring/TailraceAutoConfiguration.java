@@ -59,7 +59,12 @@ public class TailraceAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    TailraceClient tailraceClient(ObjectProvider<TailraceConfig> config, OriginProvider origin, ObjectProvider<Tracing> tracing, ConfigurableEnvironment environment, ObjectProvider<PayloadWriter> writers) {
+    TailraceClient tailraceClient(
+            ObjectProvider<TailraceConfig> config,
+            OriginProvider origin,
+            ObjectProvider<Tracing> tracing,
+            ConfigurableEnvironment environment,
+            ObjectProvider<PayloadWriter> writers) {
         TailraceClient.Builder client = TailraceClient.builder().origin(origin).tracing(tracing.getIfAvailable());
         SpringSettings settings = new SpringSettings(environment);
         TailraceConfig given = config.getIfAvailable(settings::forClient);
@@ -72,9 +77,7 @@ public class TailraceAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     TailraceTemplate tailraceTemplate(
-            TailraceClient client,
-            TailraceDatabase database,
-            ObjectProvider<PayloadWriter> writers) {
+            TailraceClient client, TailraceDatabase database, ObjectProvider<PayloadWriter> writers) {
         DataSource dataSource = database.dataSource();
         PlatformTransactionManager manager = database.transactionManager();
         PayloadWriter writer = writers.getIfAvailable();

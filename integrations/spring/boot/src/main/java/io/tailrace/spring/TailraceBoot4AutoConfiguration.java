@@ -29,9 +29,11 @@ public class TailraceBoot4AutoConfiguration {
     static class JdbcConfiguration {
         @Bean
         @Order(0)
-        ConfigCustomizer tailraceJdbcConnection(ObjectProvider<JdbcConnectionDetails> details, ListableBeanFactory beans) {
-            return root -> details.ifUnique(jdbc -> DatabaseChoice.ifPrimary(beans).ifPresent(pool -> SpringConnections.addJdbc(
-                    root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool)));
+        ConfigCustomizer tailraceJdbcConnection(
+                ObjectProvider<JdbcConnectionDetails> details, ListableBeanFactory beans) {
+            return root -> details.ifUnique(jdbc -> DatabaseChoice.ifPrimary(beans)
+                    .ifPresent(pool -> SpringConnections.addJdbc(
+                            root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool)));
         }
     }
 

@@ -60,7 +60,9 @@ public class TailraceRuntimeAutoConfiguration {
             ConfigLoader settings,
             RunnerWait runners,
             Environment environment) {
-        Handlers waiting = handlers.toBuilder().beginWhen(() -> runners.isOver() && handlers.mayBegin()).build();
+        Handlers waiting = handlers.toBuilder()
+                .beginWhen(() -> runners.isOver() && handlers.mayBegin())
+                .build();
         builder.handlers(waiting)
                 .keepAlive(environment.getProperty("tailrace.keep-alive", Boolean.class, true))
                 .parts(properties.parts().stream()

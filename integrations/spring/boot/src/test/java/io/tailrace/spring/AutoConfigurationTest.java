@@ -107,11 +107,12 @@ class AutoConfigurationTest {
 
     @Test
     void analyzerNamesTheMissingFile() {
-        OFFLINE.withPropertyValues("tailrace.config=classpath:tailrace.yml").run(context -> assertThat(
-                        new StartRefusedAnalyzer().analyze(Objects.requireNonNull(context.getStartupFailure())))
-                .extracting("description")
-                .asString()
-                .contains("classpath:tailrace.yml does not exist"));
+        OFFLINE.withPropertyValues("tailrace.config=classpath:tailrace.yml")
+                .run(context -> assertThat(
+                                new StartRefusedAnalyzer().analyze(Objects.requireNonNull(context.getStartupFailure())))
+                        .extracting("description")
+                        .asString()
+                        .contains("classpath:tailrace.yml does not exist"));
     }
 
     @Test

@@ -27,7 +27,9 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
 /** Tests the keys under {@code tailrace} in Spring's own files and variables. Nothing connects. */
 class SettingsTest {
-    private static final String[] REQUIRED = {"tailrace.namespace=shop", "spring.kafka.bootstrap-servers=kafka.invalid:1"};
+    private static final String[] REQUIRED = {
+        "tailrace.namespace=shop", "spring.kafka.bootstrap-servers=kafka.invalid:1"
+    };
 
     @TempDir
     Path directory;
@@ -52,26 +54,25 @@ class SettingsTest {
                       "[billing.charge-card]": {base: 2s}
                     switched-off: {a: no, b: 0123, c: 1.10, d: '\\${HOME}', "*": all}
                     webhooks.crm.sync: {url: "https://crm.invalid", headers: {X-Api_Key: k}}
-                """.formatted(secret))
-                .withPropertyValues(REQUIRED)
-                .run(context -> {
-                    var config = context.getBean(TailraceConfig.class);
-                    assertThat(config.source().password().reveal()).isEqualTo("from a file");
-                    assertThat(config.kafka().properties()).isEqualTo(Map.of("security.protocol", "SSL"));
-                    assertThat(config.topics().maxMessageBytes()).isEqualTo(2 << 20);
-                    assertThat(config.topics().autoCreate()).isFalse();
-                    assertThat(config.topics().rawRetention()).hasDays(20);
-                    assertThat(config.router().guarantee()).isEqualTo(Guarantee.AT_LEAST_ONCE);
-                    assertThat(config.console().enabled()).isFalse();
-                    var executor = config.executor();
-                    assertThat(executor.workers()).isEqualTo(3);
-                    assertThat(executor.stopTimeout()).hasSeconds(53);
-                    assertThat(executor.retryByName()).containsOnlyKeys("billing.*", "billing.charge-card");
-                    assertThat(executor.switchedOff())
-                            .isEqualTo(Map.of("a", "no", "b", "0123", "c", "1.10", "d", "${HOME}", "*", "all"));
-                    assertThat(executor.webhooks())
-                            .hasEntrySatisfying("crm.sync", hook -> assertThat(hook.headers()).containsOnlyKeys("X-Api_Key"));
-                });
+                """.formatted(secret)).withPropertyValues(REQUIRED).run(context -> {
+            var config = context.getBean(TailraceConfig.class);
+            assertThat(config.source().password().reveal()).isEqualTo("from a file");
+            assertThat(config.kafka().properties()).isEqualTo(Map.of("security.protocol", "SSL"));
+            assertThat(config.topics().maxMessageBytes()).isEqualTo(2 << 20);
+            assertThat(config.topics().autoCreate()).isFalse();
+            assertThat(config.topics().rawRetention()).hasDays(20);
+            assertThat(config.router().guarantee()).isEqualTo(Guarantee.AT_LEAST_ONCE);
+            assertThat(config.console().enabled()).isFalse();
+            var executor = config.executor();
+            assertThat(executor.workers()).isEqualTo(3);
+            assertThat(executor.stopTimeout()).hasSeconds(53);
+            assertThat(executor.retryByName()).containsOnlyKeys("billing.*", "billing.charge-card");
+            assertThat(executor.switchedOff())
+                    .isEqualTo(Map.of("a", "no", "b", "0123", "c", "1.10", "d", "${HOME}", "*", "all"));
+            assertThat(executor.webhooks())
+                    .hasEntrySatisfying(
+                            "crm.sync", hook -> assertThat(hook.headers()).containsOnlyKeys("X-Api_Key"));
+        });
     }
 
     @Test
@@ -128,7 +129,8 @@ class SettingsTest {
                     assertThat(config.topicNames().rawEvents()).startsWith("shop-eu.");
                     assertThat(config.kafka().bootstrapServers()).isEqualTo("new.invalid:1");
                     assertThat(config.kafka().properties()).isEqualTo(Map.of("client.rack", "b"));
-                    assertThat(config.executor().policyOf("billing.charge-card").base()).hasSeconds(2);
+                    assertThat(config.executor().policyOf("billing.charge-card").base())
+                            .hasSeconds(2);
                     assertThat(config.executor().stopTimeout()).hasSeconds(1);
                     assertThat(config.subscriptionNames()).containsExactly("order-mail");
                 });
@@ -147,27 +149,25 @@ class SettingsTest {
                   executor: 4
                   router.routes.rules[1].pattern: a.*
                   limits.crm: {commands: a, rate: fast, max-running: 2}
-                """)
-                .withPropertyValues("tailrace.config=" + file)
-                .run(context -> {
-                    Throwable refusal =
-                            NestedExceptionUtils.getMostSpecificCause(Objects.requireNonNull(context.getStartupFailure()));
-                    assertThat(refusal.getMessage())
-                            .contains(
-                                    "did you mean tailrace.migrate?",
-                                    "did you mean tailrace.subscriptions.mail.workers?",
-                                    "tailrace.subscriptions.mail.events: has a placeholder without a value",
-                                    "tailrace.source.password: has a placeholder without a value",
-                                    "tailrace.kafka.properties.ssl.key.password: must be written key: value",
-                                    "tailrace.executor: must be a section",
-                                    "tailrace.router.routes.rules[0]: ",
-                                    "tailrace.limits.crm",
-                                    "tailrace.namespace: is missing",
-                                    "set it, or spring.kafka.bootstrap-servers",
-                                    "tailrace.yml, line 1: router.threads")
-                            .containsPattern("tailrace.retention.done: needs a unit.*application.yml] - 4:19")
-                            .doesNotContain("hunter2");
-                });
+                """).withPropertyValues("tailrace.config=" + file).run(context -> {
+            Throwable refusal =
+                    NestedExceptionUtils.getMostSpecificCause(Objects.requireNonNull(context.getStartupFailure()));
+            assertThat(refusal.getMessage())
+                    .contains(
+                            "did you mean tailrace.migrate?",
+                            "did you mean tailrace.subscriptions.mail.workers?",
+                            "tailrace.subscriptions.mail.events: has a placeholder without a value",
+                            "tailrace.source.password: has a placeholder without a value",
+                            "tailrace.kafka.properties.ssl.key.password: must be written key: value",
+                            "tailrace.executor: must be a section",
+                            "tailrace.router.routes.rules[0]: ",
+                            "tailrace.limits.crm",
+                            "tailrace.namespace: is missing",
+                            "set it, or spring.kafka.bootstrap-servers",
+                            "tailrace.yml, line 1: router.threads")
+                    .containsPattern("tailrace.retention.done: needs a unit.*application.yml] - 4:19")
+                    .doesNotContain("hunter2");
+        });
     }
 
     @Test
@@ -194,8 +194,10 @@ class SettingsTest {
                 var database = context.getBean(TailraceDatabase.class);
                 assertThat(database.dataSource()).isSameAs(context.getBean("jobs"));
                 assertThat(database.transactionManager()).isSameAs(context.getBean("jobsManager"));
-                assertThat(context.getBean(SpringTransactions.class).dataSource()).isSameAs(database.dataSource());
-                assertThat(context.getBean(TailraceConfig.class).source().host()).isEqualTo("jobs.invalid");
+                assertThat(context.getBean(SpringTransactions.class).dataSource())
+                        .isSameAs(database.dataSource());
+                assertThat(context.getBean(TailraceConfig.class).source().host())
+                        .isEqualTo("jobs.invalid");
             });
         }
     }

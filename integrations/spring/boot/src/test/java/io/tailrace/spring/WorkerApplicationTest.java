@@ -76,13 +76,19 @@ class WorkerApplicationTest {
         List<Thread> before = keepAliveThreads();
         ThrowingConsumer<ApplicationContext> runner = context -> {
             var waiting = new Health(Health.State.WAITING, "handlers begin when the application is ready");
-            await().atMost(PATIENCE).until(() -> context.getBean(TailraceLifecycle.class).health().containsValue(waiting));
+            await().atMost(PATIENCE)
+                    .until(() ->
+                            context.getBean(TailraceLifecycle.class).health().containsValue(waiting));
         };
-        try (var context = start(stack, runner, "tailrace.wait-for-runners=1h", "spring.main.lazy-initialization=true")) {
+        try (var context =
+                start(stack, runner, "tailrace.wait-for-runners=1h", "spring.main.lazy-initialization=true")) {
             var lifecycle = context.getBean(TailraceLifecycle.class);
-            await().atMost(PATIENCE).until(() -> lifecycle.health().values().stream().anyMatch(Health::isReady));
+            await().atMost(PATIENCE)
+                    .until(() -> lifecycle.health().values().stream().anyMatch(Health::isReady));
             assertThat(keepAliveThreads()).hasSize(before.size() + 1);
-            assertThat(context.getBean(MeterRegistry.class).find("tailrace.executor.workers").gauges())
+            assertThat(context.getBean(MeterRegistry.class)
+                            .find("tailrace.executor.workers")
+                            .gauges())
                     .map(Gauge::value)
                     .containsExactlyInAnyOrder(2.0, 3.0, 3.0);
         }
@@ -95,8 +101,9 @@ class WorkerApplicationTest {
         migrate(stack);
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('sales.order-placed')");
         List<Thread> before = keepAliveThreads();
-        ThrowingConsumer<ApplicationContext> runner = context ->
-                assertThat(context.getBean(Worker.class).networkTimeout.get(2, TimeUnit.MINUTES)).isEqualTo(70_000);
+        ThrowingConsumer<ApplicationContext> runner = context -> assertThat(
+                        context.getBean(Worker.class).networkTimeout.get(2, TimeUnit.MINUTES))
+                .isEqualTo(70_000);
         try (var context = start(
                 stack,
                 runner,
@@ -104,14 +111,20 @@ class WorkerApplicationTest {
                 "tailrace.router.state-directory=" + state,
                 "tailrace.wait-for-runners=1s",
                 "tailrace.keep-alive=false")) {
-            assertThat(context.getBean(TailraceLifecycle.class).health()).containsOnlyKeys("engine", "router", "executor");
+            assertThat(context.getBean(TailraceLifecycle.class).health())
+                    .containsOnlyKeys("engine", "router", "executor");
             assertThat(before).containsAll(keepAliveThreads());
         }
     }
 
     @Test
     void aRefusedStartNamesAllProblemsAndCreatesNoTopic(Stack stack) throws Exception {
-        assertThatThrownBy(() -> start(stack, context -> {}, "tailrace.executor.workers=10", "tailrace.kafka.properties.security.protocol=TLS").close())
+        assertThatThrownBy(() -> start(
+                                stack,
+                                context -> {},
+                                "tailrace.executor.workers=10",
+                                "tailrace.kafka.properties.security.protocol=TLS")
+                        .close())
                 .rootCause()
                 .hasMessageContainingAll("migrate", "maximum-pool-size above 10", "security.protocol");
         try (Admin admin = Admin.create(Map.<String, Object>of("bootstrap.servers", stack.bootstrapServers()))) {
@@ -119,7 +132,8 @@ class WorkerApplicationTest {
         }
     }
 
-    private static ConfigurableApplicationContext start(Stack stack, ThrowingConsumer<ApplicationContext> runner, String... properties) {
+    private static ConfigurableApplicationContext start(
+            Stack stack, ThrowingConsumer<ApplicationContext> runner, String... properties) {
         return new SpringApplicationBuilder(Worker.class)
                 .web(WebApplicationType.NONE)
                 .initializers(context -> context.getBeanFactory()
@@ -141,7 +155,11 @@ class WorkerApplicationTest {
 
     private static void migrate(Stack stack) throws SQLException {
         try (Connection connection = stack.connect()) {
-            Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, Ownership.of(new Namespace(stack.namespace()), stack.database()));
+            Schema.migrate(
+                    connection,
+                    TableNames.DEFAULT,
+                    Scope.ALL,
+                    Ownership.of(new Namespace(stack.namespace()), stack.database()));
         }
     }
 }

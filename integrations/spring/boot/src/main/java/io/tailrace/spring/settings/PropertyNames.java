@@ -21,7 +21,8 @@ final class PropertyNames {
     static final List<KeyDefinition> KEYS = Stream.concat(
                     SpringKeys.ALL.stream(),
                     KeyDefinition.all().stream()
-                            .filter(key -> SpringKeys.ALL.stream().noneMatch(own -> own.path().equals(key.path()))))
+                            .filter(key -> SpringKeys.ALL.stream()
+                                    .noneMatch(own -> own.path().equals(key.path()))))
             .toList();
 
     private static final String NAME = "*";
@@ -60,7 +61,8 @@ final class PropertyNames {
             for (int length = 1; length < segments.size(); length++) {
                 // A name with dots would match every misspelt key below it.
                 if (match(key, segments.subList(0, length), name, false)
-                        .filter(found -> name.endsWith("]") || !found.path().toString().contains("."))
+                        .filter(found ->
+                                name.endsWith("]") || !found.path().toString().contains("."))
                         .isPresent()) {
                     return true;
                 }
@@ -82,7 +84,8 @@ final class PropertyNames {
             String before = key.path().substring(0, star);
             String after = key.path().substring(star + 2);
             Matcher own = Pattern.compile("[^.\\[]+(?:\\.[^.\\[]+){%d}([.\\[].+)(?:\\.[^.]+){%d}"
-                            .formatted(segments(before).size() - 1, segments(after).size() - 1))
+                            .formatted(
+                                    segments(before).size() - 1, segments(after).size() - 1))
                     .matcher(unknown);
             // Any key that ends in a name would be suggested as the right key in the wrong section.
             if (own.matches() && !key.path().endsWith(NAME)) {
@@ -118,13 +121,15 @@ final class PropertyNames {
             String text = found.group(i + 1);
             switch (segments.get(i)) {
                 case NAME ->
-                    path.add(isVariable ? fromVariable(segments.get(i - 1), text) : text.replaceAll("^\\.?\\[?|]$", ""));
+                    path.add(
+                            isVariable ? fromVariable(segments.get(i - 1), text) : text.replaceAll("^\\.?\\[?|]$", ""));
                 case INDEX -> path.add(Integer.valueOf(text));
                 default -> path.add(segments.get(i));
             }
         }
         int star = segments.indexOf(NAME);
-        return Optional.of(new Match(key, path, star < 0 ? 0 : found.group(star + 1).length()));
+        return Optional.of(
+                new Match(key, path, star < 0 ? 0 : found.group(star + 1).length()));
     }
 
     private static String fromVariable(String section, String name) {

@@ -76,10 +76,13 @@ final class PropertyValues {
             return switch (key.kind()) {
                 case TEXT, LIST -> text;
                 case NUMBER -> word;
-                case BOOLEAN -> word.matches("(?i)true|on|yes|1") ? "true" : word.matches("(?i)false|off|no|0") ? "false" : word;
+                case BOOLEAN ->
+                    word.matches("(?i)true|on|yes|1") ? "true" : word.matches("(?i)false|off|no|0") ? "false" : word;
                 // Spring would read `retention.done: 30` as milliseconds, so a unit stays required.
                 case DURATION ->
-                    word.matches(".*[A-Za-z]|0") ? DurationStyle.detectAndParse(word).toMillis() + "ms" : word;
+                    word.matches(".*[A-Za-z]|0")
+                            ? DurationStyle.detectAndParse(word).toMillis() + "ms"
+                            : word;
                 case SIZE -> Long.toString(DataSize.parse(word).toBytes());
                 case CHOICE ->
                     key.choices().stream()

@@ -25,7 +25,11 @@ final class SpringKeys {
                     "executor",
                     "The parts that run in this application."),
             key("keep-alive", Kind.BOOLEAN, "true", "Whether running parts keep the JVM alive after `main` returns."),
-            key("wait-for-runners", Kind.DURATION, "10s", "How long handlers wait for the application's runners to end."),
+            key(
+                    "wait-for-runners",
+                    Kind.DURATION,
+                    "10s",
+                    "How long handlers wait for the application's runners to end."),
             // Hides the file's key of this name, which is about the server of `tailrace run`.
             key("console.enabled", Kind.BOOLEAN, "false", "Whether to serve the web console in this application."),
             key("console.path", Kind.TEXT, "/tailrace", "The path of the web console."),
@@ -38,9 +42,18 @@ final class SpringKeys {
                     "methods",
                     "Which handlers run with the row's user in Spring Security's context."),
             key("tracing.enabled", Kind.BOOLEAN, "true", "Whether writes and runs are reported as observations."),
-            key("dev.enabled", Kind.BOOLEAN, null, "Whether local servers start. By default they do unless the application names its own."),
+            key(
+                    "dev.enabled",
+                    Kind.BOOLEAN,
+                    null,
+                    "Whether local servers start. By default they do unless the application names its own."),
             key("dev.data", Kind.TEXT, ".tailrace/local", "The directory in which the local servers keep their data."),
-            new KeyDefinition("test.database", Kind.CHOICE, List.of("temporary", "configured"), "temporary", "Whether the test starter gives tests a temporary database, or leaves the configured servers in place."));
+            new KeyDefinition(
+                    "test.database",
+                    Kind.CHOICE,
+                    List.of("temporary", "configured"),
+                    "temporary",
+                    "Whether the test starter gives tests a temporary database, or leaves the configured servers in place."));
 
     private SpringKeys() {}
 

@@ -54,7 +54,8 @@ public final class SpringSettings {
     private final List<String> unknown = new ArrayList<>();
 
     /** One property. A null value restores the key's default. */
-    private record Setting(Property property, List<Object> path, @Nullable Object value) {
+    private record Setting(
+            Property property, List<Object> path, @Nullable Object value) {
         String key() {
             return path.stream().map(Object::toString).collect(Collectors.joining("."));
         }
@@ -102,7 +103,8 @@ public final class SpringSettings {
                     0,
                     namesIn(source).stream()
                             .map(name -> new Property(source, name))
-                            .filter(property -> property.isVariable() || property.name().matches("(?is)tailrace\\..*"))
+                            .filter(property ->
+                                    property.isVariable() || property.name().matches("(?is)tailrace\\..*"))
                             .flatMap(property -> read(property).stream())
                             .toList());
         }
@@ -150,7 +152,9 @@ public final class SpringSettings {
             return "must be written key: value, with a space after the colon";
         }
         return "is not known"
-                + PropertyNames.suggest(name).map(known -> "; did you mean " + known + "?").orElse("");
+                + PropertyNames.suggest(name)
+                        .map(known -> "; did you mean " + known + "?")
+                        .orElse("");
     }
 
     private @Nullable Object convert(PropertyNames.Match match, Property property, Object value) {
@@ -162,7 +166,10 @@ public final class SpringSettings {
                 String text = environment.resolveRequiredPlaceholders(written);
                 return match.path().get(match.path().size() - 1) instanceof Integer
                         ? text
-                        : Arrays.stream(text.split(",", -1)).map(String::strip).filter(each -> !each.isEmpty()).toList();
+                        : Arrays.stream(text.split(",", -1))
+                                .map(String::strip)
+                                .filter(each -> !each.isEmpty())
+                                .toList();
             }
             String text = PropertyValues.translate(key, PropertyValues.resolve(written, environment));
             return text.isEmpty() && key.kind() != KeyDefinition.Kind.TEXT ? null : text;
@@ -174,7 +181,10 @@ public final class SpringSettings {
 
     /** Returns the properties that are set, without those that only Spring has. */
     public List<String> names() {
-        return settings.stream().map(setting -> PropertyNames.PREFIX + setting.key()).distinct().toList();
+        return settings.stream()
+                .map(setting -> PropertyNames.PREFIX + setting.key())
+                .distinct()
+                .toList();
     }
 
     /** Overrides the keys of a file. A variable that the file uses in a placeholder means only what the file makes of it. */
@@ -212,9 +222,10 @@ public final class SpringSettings {
     }
 
     private TailraceConfig validate(Map<String, Object> root) {
-        TailraceConfig config = ConfigReader.read(root, Map.of(), new OnlyFiles()).match(valid -> valid, problems -> {
-            throw refusal("", problems);
-        });
+        TailraceConfig config = ConfigReader.read(root, Map.of(), new OnlyFiles())
+                .match(valid -> valid, problems -> {
+                    throw refusal("", problems);
+                });
         requireKnown();
         return config;
     }
@@ -255,9 +266,11 @@ public final class SpringSettings {
             return "%s%s (near %s)".formatted(name, problem.message(), place);
         }
         boolean isUnresolved = within.stream()
-                .filter(setting -> setting.property().source().equals(last.property().source()))
+                .filter(setting ->
+                        setting.property().source().equals(last.property().source()))
                 .anyMatch(setting -> UNRESOLVED.equals(setting.value()) || setting.value() instanceof Map);
-        return "%s%s (%s)".formatted(name, isUnresolved ? "has a placeholder without a value" : problem.message(), place);
+        return "%s%s (%s)"
+                .formatted(name, isUnresolved ? "has a placeholder without a value" : problem.message(), place);
     }
 
     /** Spring has resolved the variables already. */

@@ -43,8 +43,8 @@ class MetadataTest {
         for (KeyDefinition key : PropertyNames.KEYS) {
             String fixed = key.path().replaceFirst("(\\.\\*|\\[).*", "");
             String rest = key.path().substring(fixed.length());
-            ObjectNode property = named(PropertyNames.PREFIX + fixed)
-                    .put("type", typeOf(key, fixed.replaceFirst(".*\\.", ""), rest));
+            ObjectNode property =
+                    named(PropertyNames.PREFIX + fixed).put("type", typeOf(key, fixed.replaceFirst(".*\\.", ""), rest));
             if (rest.isEmpty() || rest.equals(".*")) {
                 property.put("description", key.description().replace("`", "").replaceAll("\\[(.*?)]\\(.*?\\)", "$1"));
             }
@@ -77,7 +77,8 @@ class MetadataTest {
             return SHAPES + "$" + camelCase(name);
         }
         return switch (key.kind()) {
-            case TEXT, CHOICE -> key.path().equals("config") ? "org.springframework.core.io.Resource" : "java.lang.String";
+            case TEXT, CHOICE ->
+                key.path().equals("config") ? "org.springframework.core.io.Resource" : "java.lang.String";
             case NUMBER -> "java.lang.Integer";
             case BOOLEAN -> "java.lang.Boolean";
             case DURATION -> "java.time.Duration";

@@ -33,9 +33,11 @@ public class TailraceBoot3AutoConfiguration {
     static class JdbcConfiguration {
         @Bean
         @Order(0)
-        ConfigCustomizer tailraceJdbcConnection(ObjectProvider<JdbcConnectionDetails> details, ListableBeanFactory beans) {
-            return root -> details.ifUnique(jdbc -> DatabaseChoice.ifPrimary(beans).ifPresent(pool -> SpringConnections.addJdbc(
-                    root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool)));
+        ConfigCustomizer tailraceJdbcConnection(
+                ObjectProvider<JdbcConnectionDetails> details, ListableBeanFactory beans) {
+            return root -> details.ifUnique(jdbc -> DatabaseChoice.ifPrimary(beans)
+                    .ifPresent(pool -> SpringConnections.addJdbc(
+                            root, jdbc, jdbc.getJdbcUrl(), jdbc.getUsername(), jdbc.getPassword(), pool)));
         }
     }
 
