@@ -1,26 +1,35 @@
 package shop;
 
-import io.tailrace.executor.handler.CommandHandler;
-import io.tailrace.executor.handler.Result;
-import org.slf4j.LoggerFactory;
+import io.tailrace.spring.TenantHolder;
+import jakarta.servlet.Filter;
+import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 
-/** A shop that ships each purchase once, even if it is killed. */
+/** A shop for two tenants. Each order is invoiced, sent to a partner, and followed by a reminder. */
 @SpringBootApplication
 public class Shop {
     public static void main(String[] arguments) {
         SpringApplication.run(Shop.class, arguments);
     }
 
-    /** The changed entity commits together with the command's completion. */
+    /** Rows get the tenant of the request, and handlers get the tenant of their row. */
     @Bean
-    CommandHandler ship(Purchases purchases) {
-        return CommandHandler.of("shop.ship", Long.class, (id, command) -> {
-            purchases.findById(id).orElseThrow().ship();
-            LoggerFactory.getLogger(Shop.class).info("Shipping purchase {}", id);
-            return Result.success();
-        });
+    TenantHolder tenantHolder() {
+        return TenantHolder.of(Tenants.CURRENT);
+    }
+
+    /** A real shop would take the tenant from the login. */
+    @Bean
+    Filter tenantFromHeader() {
+        return (request, response, chain) -> {
+            Tenants.CURRENT.set(((HttpServletRequest) request).getHeader("Tenant"));
+            try {
+                chain.doFilter(request, response);
+            } finally {
+                Tenants.CURRENT.remove();
+            }
+        };
     }
 }

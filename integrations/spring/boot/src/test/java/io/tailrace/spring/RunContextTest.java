@@ -1,0 +1,215 @@
+package io.tailrace.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.client.Command;
+import io.tailrace.client.TailraceEvent;
+import io.tailrace.executor.FastPath;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.method.OnEvent;
+import io.tailrace.runtime.config.ConfigFile;
+import io.tailrace.spring.JpaTransactionsTest.Effect;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import jakarta.persistence.EntityManagerFactory;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.logging.Logger;
+import javax.sql.DataSource;
+import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
+import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.security.core.Authentication;
+import org.springframework.security.core.context.SecurityContextHolder;
+
+/** Handlers run for the tenant and the user of their row, under Hibernate's multi-tenancy by schema. */
+@RealParts
+class RunContextTest {
+    private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+    @ParameterizedTest
+    @CsvSource({"methods, nobody, ada [ROLE_CLERK]", "all, ada [ROLE_CLERK], ada [ROLE_CLERK]", "none, nobody, nobody"})
+    void restoresTenantAndUser(String restore, String userOfInterface, String userOfMethod, Stack stack)
+            throws Exception {
+        application(stack)
+                .withPropertyValues("tailrace.restore-user=" + restore)
+                .withBean(TenantHolder.class, () -> TenantHolder.of(TENANT))
+                .run(context -> {
+                    dispatch(context, stack, "shop.sold");
+                    dispatch(context, stack, "shop.paid");
+
+                    var jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+                    assertThat(jdbc.queryForList("SELECT id FROM north.effect")).hasSize(2);
+                    assertThat(jdbc.queryForList("SELECT id FROM public.effect"))
+                            .isEmpty();
+                    assertThat(context.getBean(Billing.class).users).containsExactly(userOfInterface, userOfMethod);
+                    assertThat(jdbc.queryForList(
+                                    "SELECT DISTINCT tenant_id || user_id FROM tailrace.internal_command",
+                                    String.class))
+                            .containsExactlyInAnyOrder("northada", "southada");
+                    assertThat(TENANT.get()).isNull();
+                    assertThat(SecurityContextHolder.getContext().getAuthentication())
+                            .isNull();
+                });
+    }
+
+    @Test
+    void warnsOfTenantsWithoutAHolder(Stack stack) throws Exception {
+        List<String> warnings = new ArrayList<>();
+        Logger log = Logger.getLogger(RunContextConfigurations.class.getName());
+        log.setFilter(line -> warnings.add(line.getMessage()));
+        try {
+            application(stack)
+                    .run(context ->
+                            assertThat(warnings).singleElement().asString().contains("TenantHolder"));
+        } finally {
+            log.setFilter(null);
+        }
+    }
+
+    private static ApplicationContextRunner application(Stack stack) throws SQLException {
+        TailraceTemplateTest.migrate(stack);
+        stack.execute(
+                "CREATE TABLE effect (id int PRIMARY KEY, count int)",
+                "CREATE SCHEMA north",
+                "CREATE TABLE north.effect (LIKE effect)");
+        return new ApplicationContextRunner()
+                .withConfiguration(
+                        AutoConfigurations.of(TailraceAutoConfiguration.class, TailraceHandlersAutoConfiguration.class))
+                .withBean(DataSource.class, () -> JpaTransactionsTest.dataSource(stack))
+                .withUserConfiguration(Application.class, Billing.class);
+    }
+
+    /** The fast path begins its transactions as a worker does. */
+    private static void dispatch(ApplicationContext context, Stack stack, String name) throws SQLException {
+        UUID id = UUID.randomUUID();
+        stack.execute(
+                "INSERT INTO tailrace.outbox (id, event_name, payload, tenant_id, user_id, user_roles) VALUES ('%s', '%s', '{}', 'north', 'ada', 'ROLE_CLERK')"
+                        .formatted(id, name));
+        var config = ConfigFile.read("test", """
+                namespace: shop
+                source: {database: unused, user: unused}
+                kafka: {bootstrap-servers: 'unused.invalid:9092'}
+                subscriptions: {billing: {events: [shop.*]}}""");
+        try (var fast = new FastPath(
+                config, "billing", context.getBean(Handlers.class), new SimpleMeterRegistry(), Clock.systemUTC())) {
+            assertThat(fast.dispatch(context.getBean(DataSource.class), List.of(id))
+                            .get(0)
+                            .error())
+                    .isEmpty();
+        }
+    }
+
+    @TailraceEvent("shop.paid")
+    record Paid() {}
+
+    static class Billing {
+        final List<String> users = new ArrayList<>();
+        private final EntityManagerFactory factory;
+        private final TailraceTemplate tailrace;
+
+        Billing(EntityManagerFactory factory, TailraceTemplate tailrace) {
+            this.factory = factory;
+            this.tailrace = tailrace;
+        }
+
+        @OnEvent(subscription = "billing")
+        Result bill(Paid paid) {
+            Authentication user = SecurityContextHolder.getContext().getAuthentication();
+            users.add(user == null ? "nobody" : user.getName() + " " + user.getAuthorities());
+            SharedEntityManagerCreator.createSharedEntityManager(factory).persist(new Effect(users.size()));
+            tailrace.schedule(Command.of("report"));
+            TENANT.set("south");
+            tailrace.schedule(Command.of("report"));
+            return Result.success();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class Application {
+        @Bean
+        EventHandler sold(Billing billing) {
+            return EventHandler.of("billing", "shop.sold", Paid.class, (paid, event) -> billing.bill(paid));
+        }
+
+        @Bean
+        LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource source) {
+            var factory = new LocalContainerEntityManagerFactoryBean();
+            factory.setDataSource(source);
+            factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+            factory.setManagedTypes(PersistenceManagedTypes.of(Effect.class.getName()));
+            var schemas = new Schemas(source);
+            factory.setJpaPropertyMap(Map.of(
+                    "hibernate.multi_tenant_connection_provider",
+                    schemas,
+                    "hibernate.tenant_identifier_resolver",
+                    schemas));
+            return factory;
+        }
+
+        @Bean
+        JpaTransactionManager transactionManager(EntityManagerFactory factory) {
+            return new JpaTransactionManager(factory);
+        }
+    }
+
+    private static final class Schemas extends AbstractDataSourceBasedMultiTenantConnectionProviderImpl<String>
+            implements CurrentTenantIdentifierResolver<String> {
+        private static final long serialVersionUID = 1L;
+
+        private final transient DataSource source;
+
+        Schemas(DataSource source) {
+            this.source = source;
+        }
+
+        @Override
+        public Connection getConnection(String tenant) throws SQLException {
+            Connection connection = source.getConnection();
+            connection.setSchema(tenant);
+            return connection;
+        }
+
+        @Override
+        protected DataSource selectAnyDataSource() {
+            return source;
+        }
+
+        @Override
+        protected DataSource selectDataSource(String tenant) {
+            return source;
+        }
+
+        @Override
+        public String resolveCurrentTenantIdentifier() {
+            return Objects.requireNonNullElse(TENANT.get(), "public");
+        }
+
+        @Override
+        public boolean validateExistingCurrentSessions() {
+            return false;
+        }
+    }
+}
