@@ -209,12 +209,17 @@ public final class TopicProvisioner {
         for (TopicSpec spec : missing) {
             try {
                 AdminCalls.await(Objects.requireNonNull(results.get(spec.name())));
-            } catch (AuthorizationException | InvalidReplicationFactorException | InvalidTopicException error) {
-                refused.add(creationRefusal(spec, error));
             } catch (TimeoutException outage) {
                 throw outage;
-            } catch (ApiException other) {
-                LOG.debug("The creation of topic {} must deal with an objection", spec.name(), other);
+            } catch (ApiException error) {
+                // A multi-catch would compile to a superclass that these do not share in older clients.
+                if (error instanceof AuthorizationException
+                        || error instanceof InvalidReplicationFactorException
+                        || error instanceof InvalidTopicException) {
+                    refused.add(creationRefusal(spec, error));
+                } else {
+                    LOG.debug("The creation of topic {} must deal with an objection", spec.name(), error);
+                }
             }
         }
         if (!refused.isEmpty()) {

@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tailrace.embedded.harness.JavaProcess;
 import io.tailrace.system.fixture.RepositoryFiles;
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Executable;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,10 +44,7 @@ class OldestLibrariesTest {
 
     @Test
     void everyReferencedClassAndMemberExists() throws IOException, ClassNotFoundException {
-        var classes = new ClassFileImporter()
-                .importPaths(MODULES.stream()
-                        .map(module -> RepositoryFiles.path(module + "/target/classes"))
-                        .toList());
+        var classes = ourClasses();
         assertThat(classes.contain(OPTIONAL)).isTrue();
         Set<String> missing = new TreeSet<>();
         try (URLClassLoader oldest = oldestLibraries()) {
@@ -68,6 +69,39 @@ class OldestLibrariesTest {
         assertThat(missing)
                 .as("references that the oldest supported libraries lack")
                 .isEmpty();
+    }
+
+    /** Kafka has moved exceptions in their hierarchy, and a multi-catch compiles to their common superclass. */
+    @Test
+    void everyClassPassesTheVerifier() throws IOException, InterruptedException {
+        // Test JVMs may run without the verifier.
+        Process child = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xverify:remote",
+                        "-cp",
+                        "target/oldest-libraries/*" + File.pathSeparator + JavaProcess.CLASS_PATH,
+                        OldestLibrariesTest.class.getName())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(child.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(child.waitFor()).as(output).isZero();
+    }
+
+    /** Links every class, which reflection does without initializing it. */
+    public static void main(String[] arguments) throws ClassNotFoundException {
+        for (JavaClass ours : ourClasses()) {
+            if (!ours.getName().equals(OPTIONAL)) {
+                var unused = Class.forName(ours.getName(), false, ClassLoader.getSystemClassLoader())
+                        .getDeclaredConstructors();
+            }
+        }
+    }
+
+    private static JavaClasses ourClasses() {
+        return new ClassFileImporter()
+                .importPaths(MODULES.stream()
+                        .map(module -> RepositoryFiles.path(module + "/target/classes"))
+                        .toList());
     }
 
     private static URLClassLoader oldestLibraries() throws IOException {
