@@ -127,7 +127,8 @@ record DatabaseRequirements(
                             .formatted(transactionTimeout, limitMillis, role));
         }
         if (missing != null) {
-            problems.add("the database has no function " + missing + ": " + StartRefused.MIGRATION_ADVICE + migrationHint);
+            problems.add(
+                    "the database has no function " + missing + ": " + StartRefused.MIGRATION_ADVICE + migrationHint);
         } else if (!hasPrivileges) {
             problems.add(
                     ("role %1$s lacks privileges on %2$s or on required functions: GRANT %4$s ON %2$s TO %1$s; GRANT EXECUTE "

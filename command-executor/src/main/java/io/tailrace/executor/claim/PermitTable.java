@@ -1,8 +1,8 @@
 package io.tailrace.executor.claim;
 
-import io.tailrace.contract.StartRefused;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.AdvisoryLocks;
@@ -80,7 +80,8 @@ public final class PermitTable {
                 connection,
                 UNUSABLE_FUNCTIONS,
                 row -> row.getBoolean(2)
-                        ? "limits need the database function %s: %s".formatted(row.getString(1), StartRefused.MIGRATION_ADVICE)
+                        ? "limits need the database function %s: %s"
+                                .formatted(row.getString(1), StartRefused.MIGRATION_ADVICE)
                         : "role %1$s may not call the functions for limits: GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %2$s TO %1$s"
                                 .formatted(row.getString(3), schema),
                 Sql.array(connection, "text", FUNCTIONS, function -> schema + "." + function));

@@ -74,7 +74,9 @@ final class Migrator {
         }
         if (captured) {
             refuseOtherOwner();
-            if (ExistingSlot.read(connection, ownership.slot()).filter(slot -> !slot.lost()).isEmpty()) {
+            if (ExistingSlot.read(connection, ownership.slot())
+                    .filter(slot -> !slot.lost())
+                    .isEmpty()) {
                 notes.add("slot %s is lost, so no rows reach Kafka. Fix: tailrace engine recover --from-table"
                         .formatted(ownership.slot()));
             }
@@ -82,7 +84,8 @@ final class Migrator {
         for (RoleGrant wanted : grants) {
             lock.runWithTimeout("granting", () -> {
                 if (!wanted.isInPlace(connection, tables, scope)) {
-                    String privileges = wanted.kind() == RoleGrant.Kind.EXECUTOR ? "an executor's rights" : applicationRights();
+                    String privileges =
+                            wanted.kind() == RoleGrant.Kind.EXECUTOR ? "an executor's rights" : applicationRights();
                     grant(privileges, wanted.role(), wanted.sql(tables, scope));
                 }
             });

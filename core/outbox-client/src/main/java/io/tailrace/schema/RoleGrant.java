@@ -39,9 +39,15 @@ record RoleGrant(String role, Kind kind) {
             return sql;
         }
         String functions = SchemaShape.expected(scope).functions().stream()
-                .map(signature -> "${schema}." + signature.replace("<schema>.internal_command", "${command}").replace("<schema>", "${schema}"))
+                .map(signature -> "${schema}."
+                        + signature
+                                .replace("<schema>.internal_command", "${command}")
+                                .replace("<schema>", "${schema}"))
                 .collect(Collectors.joining(", "));
-        return sql + template.withRole(role).with("functions", template.fill(functions)).fillResource("grants_executor.sql");
+        return sql
+                + template.withRole(role)
+                        .with("functions", template.fill(functions))
+                        .fillResource("grants_executor.sql");
     }
 
     /** All are granted in one transaction, so one table stands for the others. An upgrade can add functions. */

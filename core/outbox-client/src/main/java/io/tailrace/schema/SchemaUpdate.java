@@ -146,8 +146,9 @@ public final class SchemaUpdate {
         List<String> problems = new ArrayList<>();
         for (String role : grants.keySet()) {
             if (!SchemaJdbc.exists(connection, "SELECT FROM pg_catalog.pg_roles WHERE rolname = ?", role)) {
-                problems.add("role %1$s cannot be granted anything, because it does not exist; run CREATE ROLE %1$s LOGIN"
-                        .formatted(TableNames.quoted(role)));
+                problems.add(
+                        "role %1$s cannot be granted anything, because it does not exist; run CREATE ROLE %1$s LOGIN"
+                                .formatted(TableNames.quoted(role)));
             }
         }
         if (!problems.isEmpty()) {

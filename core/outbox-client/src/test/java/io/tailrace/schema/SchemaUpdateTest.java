@@ -18,26 +18,35 @@ class SchemaUpdateTest {
         try (Connection connection = stack.connect()) {
             UpgradeTest.installReleaseInUse(connection, ownership);
             stack.execute("SELECT pg_drop_replication_slot('" + ownership.slot() + "')");
-            assertThatThrownBy(() -> SchemaUpdate.of("other").run(connection)).hasMessageContaining("these tables belong to");
+            assertThatThrownBy(() -> SchemaUpdate.of("other").run(connection))
+                    .hasMessageContaining("these tables belong to");
 
-            assertThat(SchemaUpdate.of(stack.namespace()).run(connection).done()).contains("applied V015 schedules");
+            assertThat(SchemaUpdate.of(stack.namespace()).run(connection).done())
+                    .contains("applied V015 schedules");
             MigrationReport again = SchemaUpdate.of(stack.namespace()).run(connection);
 
             assertThat(again.done()).isEmpty();
             assertThat(again.notes()).singleElement().asString().contains("engine recover");
             assertThat(ExistingSlot.read(connection, ownership.slot())).isEmpty();
-            assertThatThrownBy(() -> SchemaUpdate.of("other").run(connection)).hasMessageContaining("these tables belong to");
+            assertThatThrownBy(() -> SchemaUpdate.of("other").run(connection))
+                    .hasMessageContaining("these tables belong to");
         }
     }
 
     @Test
     void grantsWhatIsMissingAndNoFunctionOfTheApplication(Stack stack) throws Exception {
         String role = stack.namespace() + "_app";
-        SchemaUpdate update = SchemaUpdate.of(stack.namespace()).tables(new TableNames("public", "Events", "My jobs")).withoutSlot().grantTo(role);
+        SchemaUpdate update = SchemaUpdate.of(stack.namespace())
+                .tables(new TableNames("public", "Events", "My jobs"))
+                .withoutSlot()
+                .grantTo(role);
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             assertThatThrownBy(() -> update.run(connection)).hasMessageContaining("CREATE ROLE");
-            stack.execute("CREATE ROLE " + role, "CREATE FUNCTION own() RETURNS int RETURN 1", "REVOKE ALL ON FUNCTION own FROM PUBLIC");
+            stack.execute(
+                    "CREATE ROLE " + role,
+                    "CREATE FUNCTION own() RETURNS int RETURN 1",
+                    "REVOKE ALL ON FUNCTION own FROM PUBLIC");
             assertThat(update.run(connection).done()).isNotEmpty().noneMatch(line -> line.contains("slot"));
             assertThat(update.grantInsertTo(role).run(connection).changed()).isTrue();
             assertThat(update.grantExecutorTo(role).run(connection).changed()).isTrue();
@@ -46,8 +55,11 @@ class SchemaUpdateTest {
 
             assertThat(connection.getAutoCommit()).isFalse();
             SchemaJdbc.run(connection, "SET ROLE " + role);
-            assertThat(SchemaTestDatabase.rows(connection,
-                    "SELECT proname FROM pg_proc WHERE pronamespace = 'public'::regnamespace AND NOT has_function_privilege(oid, 'EXECUTE')")).containsExactly("own");
+            assertThat(
+                            SchemaTestDatabase.rows(
+                                    connection,
+                                    "SELECT proname FROM pg_proc WHERE pronamespace = 'public'::regnamespace AND NOT has_function_privilege(oid, 'EXECUTE')"))
+                    .containsExactly("own");
             assertThatThrownBy(() -> update.run(connection)).hasMessageContaining("the role that owns");
         }
     }

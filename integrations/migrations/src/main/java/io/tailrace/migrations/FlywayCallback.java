@@ -29,7 +29,9 @@ public final class FlywayCallback implements Callback {
     @Override
     public void handle(Event event, Context context) {
         try {
-            new ToolSettings(context.getConfiguration().getPlaceholders()).toUpdate("placeholder").run(context.getConnection());
+            new ToolSettings(context.getConfiguration().getPlaceholders())
+                    .toUpdate("placeholder")
+                    .run(context.getConnection());
         } catch (SQLException e) {
             throw new FlywayException("Tailrace's schema could not be migrated: " + e.getMessage(), e);
         }

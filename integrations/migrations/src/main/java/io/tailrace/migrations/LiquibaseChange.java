@@ -24,7 +24,10 @@ public final class LiquibaseChange implements CustomTaskChange, CustomChangeChec
     @Override
     public void execute(Database database) throws CustomChangeException {
         // Liquibase calls this also when it only prints SQL, and that SQL would record the change as done.
-        if (!Scope.getCurrentScope().getSingleton(ExecutorService.class).getExecutor("jdbc", database).updatesDatabase()
+        if (!Scope.getCurrentScope()
+                        .getSingleton(ExecutorService.class)
+                        .getExecutor("jdbc", database)
+                        .updatesDatabase()
                 || !(database.getConnection() instanceof JdbcConnection connection)) {
             throw new CustomChangeException(
                     "Tailrace's migration cannot be printed as SQL. Fix: run update, or leave it out with --label-filter='!tailrace'");

@@ -15,7 +15,15 @@ final class ToolSettings {
     static final String PREFIX = "tailrace_";
 
     private static final List<String> NAMES = List.of(
-            "namespace", "source", "schema", "outbox", "internal_command", "only", "grant_insert_to", "grant_to", "grant_executor_to");
+            "namespace",
+            "source",
+            "schema",
+            "outbox",
+            "internal_command",
+            "only",
+            "grant_insert_to",
+            "grant_to",
+            "grant_executor_to");
 
     private final Map<String, String> values = new TreeMap<>();
 
@@ -57,7 +65,8 @@ final class ToolSettings {
             problems.add("the %s tailrace_only must be inbox, or unset".formatted(noun));
         }
         if (!values.containsKey("namespace") && !values.containsKey("only")) {
-            problems.add("the %s tailrace_namespace is missing; set it to the namespace of Tailrace's configuration".formatted(noun));
+            problems.add("the %s tailrace_namespace is missing; set it to the namespace of Tailrace's configuration"
+                    .formatted(noun));
         }
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);
@@ -65,7 +74,9 @@ final class ToolSettings {
     }
 
     private Stream<String> roles(String name) {
-        return Stream.of(values.getOrDefault(name, "").split(",", -1)).map(String::strip).filter(role -> !role.isEmpty());
+        return Stream.of(values.getOrDefault(name, "").split(",", -1))
+                .map(String::strip)
+                .filter(role -> !role.isEmpty());
     }
 
     /** Changes with the settings and with the schema of the release. */

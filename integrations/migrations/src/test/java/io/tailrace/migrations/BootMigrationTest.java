@@ -3,25 +3,25 @@ package io.tailrace.migrations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.client.Event;
-import io.tailrace.spring.TailraceTemplate;
-import org.springframework.context.annotation.Lazy;
-import org.springframework.beans.factory.InitializingBean;
-import org.springframework.transaction.support.TransactionTemplate;
 import io.tailrace.spring.TailraceDatabase;
+import io.tailrace.spring.TailraceTemplate;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
-import java.util.Map;
-import org.springframework.core.env.Environment;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** The order of the migration among the beans of an application that only publishes. */
 @RealParts
@@ -32,9 +32,16 @@ class BootMigrationTest {
         @Bean(initMethod = "migrate")
         Flyway flyway(Environment environment) {
             return Flyway.configure()
-                    .dataSource(environment.getRequiredProperty("spring.datasource.url"), environment.getRequiredProperty("spring.flyway.user"), Shop.PASSWORD)
+                    .dataSource(
+                            environment.getRequiredProperty("spring.datasource.url"),
+                            environment.getRequiredProperty("spring.flyway.user"),
+                            Shop.PASSWORD)
                     .callbacks(new FlywayCallback())
-                    .placeholders(Map.of("outbox_schema", "tailrace", "tailrace_namespace", environment.getRequiredProperty("tailrace.namespace")))
+                    .placeholders(Map.of(
+                            "outbox_schema",
+                            "tailrace",
+                            "tailrace_namespace",
+                            environment.getRequiredProperty("tailrace.namespace")))
                     .load();
         }
     }
@@ -58,15 +65,20 @@ class BootMigrationTest {
     @Test
     void migratesBeforeBootsScripts(Stack stack) throws Exception {
         Shop shop = new Shop(stack);
-        shop.start(Shop.Application.class, "spring.datasource.username=" + shop.owner, "spring.sql.init.mode=always",
-                "spring.sql.init.schema-locations=classpath:db/script.sql").close();
+        shop.start(
+                        Shop.Application.class,
+                        "spring.datasource.username=" + shop.owner,
+                        "spring.sql.init.mode=always",
+                        "spring.sql.init.schema-locations=classpath:db/script.sql")
+                .close();
         assertThat(shop.captured()).containsExactly("shop.scripted");
     }
 
     @Test
     void templateWaitsForALazyFlyway(Stack stack) throws Exception {
         Shop shop = new Shop(stack);
-        shop.start(EarlyWriter.class, "tailrace.migrate=false", "spring.datasource.username=" + shop.owner).close();
+        shop.start(EarlyWriter.class, "tailrace.migrate=false", "spring.datasource.username=" + shop.owner)
+                .close();
         assertThat(shop.captured()).containsExactly("shop.migrated", "shop.started");
     }
 
@@ -75,16 +87,27 @@ class BootMigrationTest {
         Shop shop = new Shop(stack);
         String other = stack.anotherDatabase("other");
         stack.execute("ALTER DATABASE %s OWNER TO %s".formatted(other, shop.owner));
-        shop.start(Shop.Application.class, "spring.datasource.username=" + shop.owner, "spring.flyway.enabled=true",
-                "spring.flyway.locations=none", "spring.flyway.url=" + shop.url().replace(stack.database(), other)).close();
-        assertThat(shop.query("SELECT database FROM pg_replication_slots WHERE database IN (current_database(), '%s')".formatted(other)))
+        shop.start(
+                        Shop.Application.class,
+                        "spring.datasource.username=" + shop.owner,
+                        "spring.flyway.enabled=true",
+                        "spring.flyway.locations=none",
+                        "spring.flyway.url=" + shop.url().replace(stack.database(), other))
+                .close();
+        assertThat(shop.query("SELECT database FROM pg_replication_slots WHERE database IN (current_database(), '%s')"
+                        .formatted(other)))
                 .containsExactly(stack.database());
     }
 
     @Test
     void ownDatabaseBeanCausesNoCycle(Stack stack) throws Exception {
         Shop shop = new Shop(stack);
-        shop.start(OwnDatabase.class, "spring.datasource.username=" + shop.owner, "spring.flyway.enabled=true", "spring.flyway.locations=none").close();
+        shop.start(
+                        OwnDatabase.class,
+                        "spring.datasource.username=" + shop.owner,
+                        "spring.flyway.enabled=true",
+                        "spring.flyway.locations=none")
+                .close();
         assertThat(shop.query("SELECT namespace FROM tailrace.source")).containsExactly(stack.namespace());
     }
 

@@ -1,6 +1,7 @@
 package io.tailrace.migrations;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -10,22 +11,21 @@ import io.tailrace.schema.ReleasedSchema;
 import io.tailrace.schema.Schema;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
-import static org.assertj.core.api.Assertions.assertThatCode;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import java.io.StringWriter;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import liquibase.Contexts;
 import liquibase.LabelExpression;
 import liquibase.Liquibase;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,7 +51,8 @@ class MigrationToolsTest {
 
         assertThat(shop.query(CATALOG_VERSIONS)).isEqualTo(before);
         assertThat(shop.captured()).containsExactly("shop.migrated", "shop.ordered");
-        assertThatThrownBy(() -> shop.as(shop.app).execute("TABLE tailrace.outbox")).hasStackTraceContaining("permission denied");
+        assertThatThrownBy(() -> shop.as(shop.app).execute("TABLE tailrace.outbox"))
+                .hasStackTraceContaining("permission denied");
         assertCurrent(stack);
     }
 
@@ -63,14 +64,17 @@ class MigrationToolsTest {
         try (Connection connection = shop.dataSource(shop.owner).getConnection()) {
             ReleasedSchema.install(connection, version, shop.ownership);
         }
-        stack.execute(PUBLISH, "INSERT INTO tailrace.internal_command (command_name) VALUES ('remind')",
+        stack.execute(
+                PUBLISH,
+                "INSERT INTO tailrace.internal_command (command_name) VALUES ('remind')",
                 "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO " + shop.app,
                 "ALTER ROLE " + shop.owner + " NOREPLICATION");
 
         shop.migrate(way);
 
         assertCurrent(stack);
-        assertThat(shop.query("SELECT command_name FROM tailrace.internal_command")).containsExactly("remind");
+        assertThat(shop.query("SELECT command_name FROM tailrace.internal_command"))
+                .containsExactly("remind");
         assertThat(shop.query("SELECT event_name FROM tailrace.outbox")).contains("shop.ordered");
         shop.as(shop.app).execute("SELECT tailrace.declare_schedule('a', 'a', '@daily')");
         stack.execute("ALTER ROLE " + shop.owner + " REPLICATION");
@@ -87,13 +91,16 @@ class MigrationToolsTest {
         List<String> logged = new CopyOnWriteArrayList<>();
         FutureTask<?> first;
         FutureTask<?> second;
-        try (Connection writer = stack.connect(); Statement statement = writer.createStatement()) {
+        try (Connection writer = stack.connect();
+                Statement statement = writer.createStatement()) {
             statement.execute("BEGIN; SELECT pg_current_xact_id()");
             first = startUntil(() -> shop.migrate(way), () -> waitsFor(shop, "transactionid"));
             log.setLevel(Level.INFO);
             log.setFilter(line -> logged.add(line.getMessage()));
             second = way == Way.LIQUIBASE
-                    ? startUntil(shop::migrateWithAnotherLiquibase, () -> logged.toString().contains("Waiting for changelog lock"))
+                    ? startUntil(
+                            shop::migrateWithAnotherLiquibase,
+                            () -> logged.toString().contains("Waiting for changelog lock"))
                     : startUntil(() -> shop.migrate(way), () -> waitsFor(shop, "advisory"));
         } finally {
             log.setFilter(null);
@@ -112,8 +119,10 @@ class MigrationToolsTest {
         Shop shop = new Shop(stack);
         stack.execute("ALTER ROLE " + shop.owner + " NOREPLICATION");
 
-        assertThatThrownBy(() -> shop.migrate(way)).hasMessageContainingAll("may not create a replication slot", "ALTER ROLE");
-        assertThat(shop.query("SELECT concat(to_regnamespace('tailrace'), to_regclass('orders'))")).containsExactly("");
+        assertThatThrownBy(() -> shop.migrate(way))
+                .hasMessageContainingAll("may not create a replication slot", "ALTER ROLE");
+        assertThat(shop.query("SELECT concat(to_regnamespace('tailrace'), to_regclass('orders'))"))
+                .containsExactly("");
     }
 
     @Tag("ci")
@@ -129,9 +138,13 @@ class MigrationToolsTest {
     @Tag("ci")
     @Test
     void leavesNoTransactionThatBlocksAConcurrentIndex(Stack stack) throws Exception {
-        assertThat(new Shop(stack).flyway()
+        assertThat(new Shop(stack)
+                        .flyway()
                         .configuration(Map.of("flyway.postgresql.transactional.lock", "false"))
-                        .locations("db/migration", "db/concurrent").load().migrate().migrationsExecuted)
+                        .locations("db/migration", "db/concurrent")
+                        .load()
+                        .migrate()
+                        .migrationsExecuted)
                 .isEqualTo(2);
     }
 
@@ -143,7 +156,8 @@ class MigrationToolsTest {
         shop.settings.put("tailrace_grant_executor_to", shop.app);
         shop.migrate(Way.LIQUIBASE);
         try (Liquibase liquibase = shop.liquibase()) {
-            assertThat(liquibase.listUnrunChangeSets(new Contexts(), new LabelExpression())).isEmpty();
+            assertThat(liquibase.listUnrunChangeSets(new Contexts(), new LabelExpression()))
+                    .isEmpty();
             liquibase.rollback(2, "");
         }
         assertThat(shop.as(shop.app).queryForList("TABLE tailrace.outbox")).hasSize(1);
@@ -154,7 +168,8 @@ class MigrationToolsTest {
     void liquibaseChangesNothingWhenItOnlyPrints(Stack stack) throws Exception {
         Shop shop = new Shop(stack);
         try (Liquibase liquibase = shop.liquibase()) {
-            assertThatThrownBy(() -> liquibase.update("", new StringWriter())).hasMessageContaining("cannot be printed");
+            assertThatThrownBy(() -> liquibase.update("", new StringWriter()))
+                    .hasMessageContaining("cannot be printed");
         }
         try (Liquibase liquibase = shop.liquibase()) {
             StringWriter sql = new StringWriter();
@@ -168,8 +183,10 @@ class MigrationToolsTest {
     void namesAllWrongSettings(Stack stack) throws Exception {
         Shop shop = new Shop(stack);
         shop.settings.putAll(Map.of("tailrace_namespace", "", "tailrace_shema", "a"));
-        assertThatThrownBy(() -> shop.migrate(Way.FLYWAY)).hasMessageContainingAll("tailrace_shema is unknown", "placeholder tailrace_namespace is missing");
-        assertThatThrownBy(() -> shop.migrate(Way.LIQUIBASE)).hasMessageContaining("parameter tailrace_namespace is missing");
+        assertThatThrownBy(() -> shop.migrate(Way.FLYWAY))
+                .hasMessageContainingAll("tailrace_shema is unknown", "placeholder tailrace_namespace is missing");
+        assertThatThrownBy(() -> shop.migrate(Way.LIQUIBASE))
+                .hasMessageContaining("parameter tailrace_namespace is missing");
     }
 
     @Test
@@ -189,7 +206,8 @@ class MigrationToolsTest {
     }
 
     private static boolean waitsFor(Shop shop, String lock) {
-        return shop.query("SELECT wait_event FROM pg_stat_activity WHERE usename = current_user").contains(lock);
+        return shop.query("SELECT wait_event FROM pg_stat_activity WHERE usename = current_user")
+                .contains(lock);
     }
 
     private static void assertCurrent(Stack stack) throws Exception {

@@ -10,8 +10,8 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.util.ArrayList;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,12 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** An application with a role for migrations and one for requests. Its first migration publishes an event. */
 final class Shop {
-    enum Way { FLYWAY, LIQUIBASE, BOOT_FLYWAY, BOOT_LIQUIBASE }
+    enum Way {
+        FLYWAY,
+        LIQUIBASE,
+        BOOT_FLYWAY,
+        BOOT_LIQUIBASE
+    }
 
     /** This module's class path is that of the starter without the executor. */
     @EnableAutoConfiguration
@@ -70,7 +75,8 @@ final class Shop {
                 "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s'".formatted(owner, PASSWORD),
                 "CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(app, PASSWORD),
                 "ALTER DATABASE %s OWNER TO %s".formatted(stack.database(), owner));
-        settings.putAll(Map.of("outbox_schema", "tailrace", "tailrace_namespace", stack.namespace(), "tailrace_grant_to", app));
+        settings.putAll(
+                Map.of("outbox_schema", "tailrace", "tailrace_namespace", stack.namespace(), "tailrace_grant_to", app));
     }
 
     void migrate(Way way) throws Exception {
@@ -81,13 +87,18 @@ final class Shop {
                     liquibase.update();
                 }
             }
-            case BOOT_FLYWAY -> start(Application.class, "spring.flyway.enabled=true").close();
-            case BOOT_LIQUIBASE -> start(Application.class, "spring.liquibase.enabled=true").close();
+            case BOOT_FLYWAY ->
+                start(Application.class, "spring.flyway.enabled=true").close();
+            case BOOT_LIQUIBASE ->
+                start(Application.class, "spring.liquibase.enabled=true").close();
         }
     }
 
     FluentConfiguration flyway() {
-        return Flyway.configure().dataSource(dataSource(owner)).callbacks("io.tailrace.migrations.FlywayCallback").placeholders(settings);
+        return Flyway.configure()
+                .dataSource(dataSource(owner))
+                .callbacks("io.tailrace.migrations.FlywayCallback")
+                .placeholders(settings);
     }
 
     /** Uses a class loader of its own, because Liquibase keeps the state of a run in static fields. */
@@ -96,10 +107,12 @@ final class Shop {
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             path.add(Path.of(entry).toUri().toURL());
         }
-        try (URLClassLoader loader = new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+        try (URLClassLoader loader =
+                        new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
                 Connection connection = dataSource(owner).getConnection()) {
             Thread.currentThread().setContextClassLoader(loader);
-            Method create = loader.loadClass(Shop.class.getName()).getDeclaredMethod("liquibase", Connection.class, Map.class);
+            Method create =
+                    loader.loadClass(Shop.class.getName()).getDeclaredMethod("liquibase", Connection.class, Map.class);
             create.setAccessible(true);
             create.getReturnType().getMethod("update").invoke(create.invoke(null, connection, settings));
         }
@@ -110,8 +123,8 @@ final class Shop {
     }
 
     private static Liquibase liquibase(Connection connection, Map<String, String> settings) throws Exception {
-        Liquibase liquibase = new Liquibase("db/changelog/with-tailrace.yaml", new ClassLoaderResourceAccessor(),
-                new JdbcConnection(connection));
+        Liquibase liquibase = new Liquibase(
+                "db/changelog/with-tailrace.yaml", new ClassLoaderResourceAccessor(), new JdbcConnection(connection));
         settings.forEach(liquibase::setChangeLogParameter);
         return liquibase;
     }
@@ -168,7 +181,6 @@ final class Shop {
         stack.execute("SET synchronous_commit = on", "CREATE TABLE flushed (); DROP TABLE flushed");
         return query("""
                 SELECT (regexp_matches(encode(data, 'escape'), 'shop\\.[a-z]+ed'))[1]
-                FROM pg_logical_slot_peek_binary_changes('%s', NULL, NULL, 'proto_version', '1', 'publication_names', '%s')"""
-                .formatted(ownership.slot(), ownership.publication()));
+                FROM pg_logical_slot_peek_binary_changes('%s', NULL, NULL, 'proto_version', '1', 'publication_names', '%s')""".formatted(ownership.slot(), ownership.publication()));
     }
 }

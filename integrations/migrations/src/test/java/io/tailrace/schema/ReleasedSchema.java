@@ -23,8 +23,10 @@ public final class ReleasedSchema {
                 if (file.kind() != Migration.Kind.REPEATABLE && file.version() <= version) {
                     String text = read("0.1.0", file.name());
                     SchemaJdbc.run(connection, template.fill(text));
-                    SchemaJdbc.run(connection, "INSERT INTO tailrace.schema_version VALUES (%s, '%s', now(), '%s')"
-                            .formatted(file.version(), file.description(), Sha256.hex(text)));
+                    SchemaJdbc.run(
+                            connection,
+                            "INSERT INTO tailrace.schema_version VALUES (%s, '%s', now(), '%s')"
+                                    .formatted(file.version(), file.description(), Sha256.hex(text)));
                 }
             }
         }

@@ -17,7 +17,9 @@ final class InitializationOrder {
     static final class Initializer implements DatabaseInitializerDetector {
         @Override
         public Set<String> detect(ConfigurableListableBeanFactory beans) {
-            return beans.containsBeanDefinition(SCHEMA) && SpringMigration.canRunEarly(beans) ? Set.of(SCHEMA) : Set.of();
+            return beans.containsBeanDefinition(SCHEMA) && SpringMigration.canRunEarly(beans)
+                    ? Set.of(SCHEMA)
+                    : Set.of();
         }
 
         /** After Flyway and Liquibase, which get the first chance to migrate it, and before {@code schema.sql}. */

@@ -117,8 +117,12 @@ final class SpringMigration {
 
     private SchemaUpdate newUpdate() {
         TailraceConfig config = context.getBeanProvider(TailraceConfig.class).getIfAvailable();
-        SchemaUpdate update = config == null ? withoutRuntime() : SchemaUpdate.of(config.eachSource().get(0));
-        return context.getBeanProvider(TailraceMigrationAutoConfiguration.WithoutSlot.class).getIfAvailable() == null
+        SchemaUpdate update = config == null
+                ? withoutRuntime()
+                : SchemaUpdate.of(config.eachSource().get(0));
+        return context.getBeanProvider(TailraceMigrationAutoConfiguration.WithoutSlot.class)
+                                .getIfAvailable()
+                        == null
                 ? update
                 : update.withoutSlot();
     }
@@ -127,8 +131,9 @@ final class SpringMigration {
         Binder binder = Binder.get(context.getEnvironment());
         TableNames tables = tables();
         String namespace = binder.bind("tailrace.namespace", String.class)
-                .orElseThrow(() -> new StartRefused(
-                        "tailrace.migrate needs tailrace.namespace, which names the slot: set it to the namespace of the engine"));
+                .orElseThrow(
+                        () -> new StartRefused(
+                                "tailrace.migrate needs tailrace.namespace, which names the slot: set it to the namespace of the engine"));
         SchemaUpdate update = SchemaUpdate.of(namespace).tables(tables);
         binder.bind("tailrace.sources[0].name", String.class).ifBound(update::source);
         binder.bind("tailrace.source.name", String.class).ifBound(update::source);
@@ -161,7 +166,8 @@ final class SpringMigration {
     }
 
     private static StartRefused refusal(SQLException cause) {
-        StartRefused refusal = new StartRefused("tailrace.migrate is true, but the migration failed: " + cause.getMessage());
+        StartRefused refusal =
+                new StartRefused("tailrace.migrate is true, but the migration failed: " + cause.getMessage());
         refusal.initCause(cause);
         return refusal;
     }

@@ -85,7 +85,8 @@ public class TailraceMigrationAutoConfiguration {
                 case "hashCode" -> System.identityHashCode(proxy);
                 default -> InvocationHandler.invokeDefault(proxy, method, arguments);
             };
-            return (Callback) Proxy.newProxyInstance(Callback.class.getClassLoader(), new Class<?>[] {Callback.class}, methods);
+            return (Callback)
+                    Proxy.newProxyInstance(Callback.class.getClassLoader(), new Class<?>[] {Callback.class}, methods);
         }
     }
 

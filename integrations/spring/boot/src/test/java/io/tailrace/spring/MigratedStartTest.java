@@ -29,7 +29,9 @@ class MigratedStartTest {
         var application = AutoConfigurationTest.BOOT
                 .withConfiguration(AutoConfigurations.of(TailraceMigrationAutoConfiguration.class))
                 .withBean(SpringLiquibase.class, () -> tool)
-                .withBean(CommandHandler.class, () -> CommandHandler.of("ship", String.class, (id, command) -> Result.success()))
+                .withBean(
+                        CommandHandler.class,
+                        () -> CommandHandler.of("ship", String.class, (id, command) -> Result.success()))
                 .withPropertyValues(
                         "tailrace.namespace=" + stack.namespace(),
                         "tailrace.kafka.bootstrap-servers=" + stack.bootstrapServers(),
@@ -41,7 +43,10 @@ class MigratedStartTest {
                         "spring.datasource.password=secret");
 
         application.run(context -> assertThat(context).getFailure().hasStackTraceContaining("tailrace.migrate=true"));
-        application.withPropertyValues("tailrace.migrate=true").run(context -> await().atMost(Duration.ofMinutes(2))
-                .until(() -> context.getBean(TailraceLifecycle.class).health().values().stream().anyMatch(Health::isReady)));
+        application
+                .withPropertyValues("tailrace.migrate=true")
+                .run(context -> await().atMost(Duration.ofMinutes(2))
+                        .until(() -> context.getBean(TailraceLifecycle.class).health().values().stream()
+                                .anyMatch(Health::isReady)));
     }
 }
