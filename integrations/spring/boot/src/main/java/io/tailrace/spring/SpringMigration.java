@@ -3,14 +3,12 @@ package io.tailrace.spring;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.schema.Logins;
 import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.spring.settings.SpringSettings;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.util.UUID;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -66,11 +64,11 @@ final class SpringMigration {
         try {
             if (!application.equals(tool)) {
                 try (Connection own = application.getConnection()) {
-                    if (!isSameDatabase(own, connection)) {
+                    if (!Logins.isSameDatabase(own, connection)) {
                         return;
                     }
-                    String role = query(own, "SELECT current_user");
-                    if (!role.equals(query(connection, "SELECT current_user"))) {
+                    String role = Logins.role(own);
+                    if (!role.equals(Logins.role(connection))) {
                         grant(update, role);
                     }
                 }
@@ -138,31 +136,6 @@ final class SpringMigration {
         binder.bind("tailrace.sources[0].name", String.class).ifBound(update::source);
         binder.bind("tailrace.source.name", String.class).ifBound(update::source);
         return update;
-    }
-
-    /** An advisory lock conflicts only within one database of one server, whatever the addresses look like. */
-    private static boolean isSameDatabase(Connection own, Connection other) throws SQLException {
-        if (!other.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
-            return false;
-        }
-        String tryLock = "SELECT pg_catalog.pg_try_advisory_xact_lock(%s)::text"
-                .formatted(UUID.randomUUID().getLeastSignificantBits());
-        boolean autoCommit = own.getAutoCommit();
-        own.setAutoCommit(false);
-        try {
-            return Boolean.parseBoolean(query(own, tryLock)) && !Boolean.parseBoolean(query(other, tryLock));
-        } finally {
-            own.rollback();
-            own.setAutoCommit(autoCommit);
-        }
-    }
-
-    private static String query(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(sql)) {
-            row.next();
-            return row.getString(1);
-        }
     }
 
     private static StartRefused refusal(SQLException cause) {
