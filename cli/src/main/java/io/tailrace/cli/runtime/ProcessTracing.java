@@ -52,11 +52,14 @@ final class ProcessTracing implements AutoCloseable {
     /** As in the SDK, a system property wins over its environment variable. */
     private static String setting(String name) {
         String variable = name.toUpperCase(Locale.ROOT).replace('.', '_');
-        return System.getProperty(name, System.getenv().getOrDefault(variable, "")).strip();
+        return System.getProperty(name, System.getenv().getOrDefault(variable, ""))
+                .strip();
     }
 
     Handlers applyTo(Handlers handlers) {
-        return tracing == null ? handlers : handlers.toBuilder().tracing(tracing).build();
+        return tracing == null
+                ? handlers
+                : handlers.toBuilder().tracing(tracing).build();
     }
 
     /** Exports the remaining spans. */
@@ -84,18 +87,23 @@ final class ProcessTracing implements AutoCloseable {
                         .build()
                         .getOpenTelemetrySdk();
                 LOG.info("Spans are exported with OTLP");
-                return new ProcessTracing(OpenTelemetryTracing.of(sdk), () -> sdk.shutdown().join(FLUSH_SECONDS, TimeUnit.SECONDS));
+                return new ProcessTracing(
+                        OpenTelemetryTracing.of(sdk), () -> sdk.shutdown().join(FLUSH_SECONDS, TimeUnit.SECONDS));
             } catch (RuntimeException | LinkageError | ServiceConfigurationError e) {
                 // A platform may set these variables for every process, so they never prevent a start.
                 // The message is cut before the value that it quotes, which may be a credential.
-                LOG.warn("Tracing is off until the OTEL_* variables are corrected: {}", String.valueOf(e.getMessage()).replaceFirst("(?s)(=|: \\S*[/@]).*", ""));
+                LOG.warn(
+                        "Tracing is off until the OTEL_* variables are corrected: {}",
+                        String.valueOf(e.getMessage()).replaceFirst("(?s)(=|: \\S*[/@]).*", ""));
                 return OFF;
             }
         }
 
         private static Map<String, String> overrides(ConfigProperties given) {
-            if (!PROTOCOL.equals(given.getString("otel.exporter.otlp.traces.protocol", given.getString("otel.exporter.otlp.protocol", PROTOCOL)))) {
-                throw new ConfigurationException("set OTEL_EXPORTER_OTLP_PROTOCOL to http/protobuf, and the endpoint to the collector's HTTP port, usually 4318");
+            if (!PROTOCOL.equals(given.getString(
+                    "otel.exporter.otlp.traces.protocol", given.getString("otel.exporter.otlp.protocol", PROTOCOL)))) {
+                throw new ConfigurationException(
+                        "set OTEL_EXPORTER_OTLP_PROTOCOL to http/protobuf, and the endpoint to the collector's HTTP port, usually 4318");
             }
             String service = given.getMap("otel.resource.attributes").getOrDefault("service.name", "tailrace");
             return Map.of(

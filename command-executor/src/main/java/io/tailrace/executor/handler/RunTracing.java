@@ -12,7 +12,8 @@ record RunTracing(Tracing tracing) implements RunInterceptor {
 
     @Override
     public void around(RunInfo run, Next next) {
-        Optional<W3cContext> stored = W3cContext.parse(run.origin().traceparent(), run.headers().get(W3cContext.TRACESTATE));
+        Optional<W3cContext> stored =
+                W3cContext.parse(run.origin().traceparent(), run.headers().get(W3cContext.TRACESTATE));
         try (OpenSpan span = tracing.start(SpanSpec.messaging(SpanSpec.Kind.PROCESS, run.name(), stored))) {
             span.set("messaging.message.id", run.id().toString());
             run.subscription().ifPresent(name -> span.set("messaging.destination.subscription.name", name));

@@ -39,7 +39,8 @@ public final class WebhookHandler implements ExternalHandler {
     private final @Nullable Tracing tracing;
     private final WebhookFailureTracker failures = new WebhookFailureTracker();
 
-    private WebhookHandler(String name, WebhookConfig config, WebhookClient client, Clock clock, @Nullable Tracing tracing) {
+    private WebhookHandler(
+            String name, WebhookConfig config, WebhookClient client, Clock clock, @Nullable Tracing tracing) {
         this.tracing = tracing;
         this.name = name;
         this.config = config;
@@ -64,7 +65,8 @@ public final class WebhookHandler implements ExternalHandler {
             try {
                 WebhookClient client = new WebhookClient(config, InetAddress::getAllByName, null);
                 client.validateHeaders();
-                builder.add(new WebhookHandler(name, config, client, clock, handlers.tracing().orElse(null)));
+                builder.add(new WebhookHandler(
+                        name, config, client, clock, handlers.tracing().orElse(null)));
             } catch (IllegalArgumentException e) {
                 throw new StartRefused("executor.webhooks.%s: %s".formatted(name, e.getMessage()));
             }
@@ -114,14 +116,21 @@ public final class WebhookHandler implements ExternalHandler {
     }
 
     /** The span names the host but not the URL, whose path or query may be a secret. */
-    private HttpResponse<DiscardedBody> post(ExternalContext command, byte[] body) throws IOException, InterruptedException, WebhookClient.NonPublicAddressException {
-        Optional<W3cContext> stored = W3cContext.parse(command.origin().traceparent(), command.headers().get(W3cContext.TRACESTATE));
+    private HttpResponse<DiscardedBody> post(ExternalContext command, byte[] body)
+            throws IOException, InterruptedException, WebhookClient.NonPublicAddressException {
+        Optional<W3cContext> stored = W3cContext.parse(
+                command.origin().traceparent(), command.headers().get(W3cContext.TRACESTATE));
         if (tracing == null) {
             return client.post(body, headers(command, stored));
         }
-        OpenSpan span = tracing.start(new SpanSpec(SpanSpec.Kind.WEBHOOK, "POST", stored, Map.of("http.request.method", "POST", "server.address", client.host())));
+        OpenSpan span = tracing.start(new SpanSpec(
+                SpanSpec.Kind.WEBHOOK,
+                "POST",
+                stored,
+                Map.of("http.request.method", "POST", "server.address", client.host())));
         try {
-            HttpResponse<DiscardedBody> response = client.post(body, headers(command, span.context().or(() -> stored)));
+            HttpResponse<DiscardedBody> response =
+                    client.post(body, headers(command, span.context().or(() -> stored)));
             span.set("http.response.status_code", response.statusCode());
             if (HttpStatusKind.of(response.statusCode()) != HttpStatusKind.ACCEPTED) {
                 span.fail(Integer.toString(response.statusCode()));

@@ -174,8 +174,8 @@ public final class Commands {
         RowBatch.BatchSql sql = commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
         List<ScheduleResult> results;
         try {
-            results = writer.write(connection, batch, sql,
-                    row -> new ScheduleResult(row.getObject(1, UUID.class), row.getString(2)));
+            results = writer.write(
+                    connection, batch, sql, row -> new ScheduleResult(row.getObject(1, UUID.class), row.getString(2)));
         } catch (SQLException e) {
             // An id that exists has one SQLSTATE, whether a unique index or an exclusion constraint guards it.
             boolean idExists = "23505".equals(e.getSQLState())

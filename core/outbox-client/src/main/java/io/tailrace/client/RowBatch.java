@@ -74,14 +74,14 @@ final class RowBatch {
         T read(ResultSet row) throws SQLException;
     }
 
-    private record RowValues(
-            List<@Nullable String> texts, Content content) {
+    private record RowValues(List<@Nullable String> texts, Content content) {
         /** Positions in {@code texts}. */
         static final int NAME = 1;
 
         static final int HEADERS = 6;
 
-        @Nullable Bytes binary() {
+        @Nullable
+        Bytes binary() {
             return content.payload().binary();
         }
 
@@ -122,7 +122,8 @@ final class RowBatch {
     }
 
     /** Returns the name that all rows have; null if they differ. */
-    @Nullable String commonName() {
+    @Nullable
+    String commonName() {
         String first = rows.get(0).texts().get(RowValues.NAME);
         return rows.stream().allMatch(row -> Objects.equals(first, row.texts().get(RowValues.NAME))) ? first : null;
     }
@@ -131,7 +132,11 @@ final class RowBatch {
     void offerHeader(String name, String value) {
         for (RowValues row : rows) {
             if (row.content().canAddHeader(name, value)) {
-                row.texts().set(RowValues.HEADERS, arrayLiteral(row.content().withHeader(name, value).headers()));
+                row.texts()
+                        .set(
+                                RowValues.HEADERS,
+                                arrayLiteral(
+                                        row.content().withHeader(name, value).headers()));
             }
         }
     }

@@ -63,8 +63,9 @@ public final class TailraceClient {
         private OriginProvider origin = () -> Origin.NONE;
         private @Nullable Tracing tracing;
         private JsonWriter json = payload -> {
-            throw new IllegalStateException("the client has no JSON mapper for " + payload.getClass().getName()
-                    + "; build it with TailraceClient.builder().json(mapper::writeValueAsString)");
+            throw new IllegalStateException(
+                    "the client has no JSON mapper for " + payload.getClass().getName()
+                            + "; build it with TailraceClient.builder().json(mapper::writeValueAsString)");
         };
 
         private Builder() {}

@@ -55,8 +55,10 @@ public final class OpenTelemetryTracing implements Tracing {
         boolean isAttempt = spec.kind() == SpanSpec.Kind.PROCESS;
         // What a worker's thread has inherited belongs to another row.
         Context parent = isAttempt ? Context.root() : Context.current();
-        if (spec.stored().isPresent() && !Span.fromContext(parent).getSpanContext().isValid()) {
-            parent = W3CTraceContextPropagator.getInstance().extract(parent, spec.stored().get().headers(), GETTER);
+        if (spec.stored().isPresent()
+                && !Span.fromContext(parent).getSpanContext().isValid()) {
+            parent = W3CTraceContextPropagator.getInstance()
+                    .extract(parent, spec.stored().get().headers(), GETTER);
         }
         SpanBuilder builder = tracer.spanBuilder(spec.name()).setParent(parent).setSpanKind(kindOf(spec));
         spec.attributes().forEach(builder::setAttribute);
@@ -79,7 +81,8 @@ public final class OpenTelemetryTracing implements Tracing {
         @Override
         public Optional<W3cContext> context() {
             Map<String, String> headers = new HashMap<>();
-            W3CTraceContextPropagator.getInstance().inject(Context.root().with(span), headers, (carrier, name, value) -> headers.put(name, value));
+            W3CTraceContextPropagator.getInstance()
+                    .inject(Context.root().with(span), headers, (carrier, name, value) -> headers.put(name, value));
             return W3cContext.parse(headers.get(W3cContext.TRACEPARENT), headers.get(W3cContext.TRACESTATE));
         }
 

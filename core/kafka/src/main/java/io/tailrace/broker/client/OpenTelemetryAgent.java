@@ -1,6 +1,5 @@
 package io.tailrace.broker.client;
 
-
 /** Tells whether this JVM runs under the OpenTelemetry Java agent. */
 public final class OpenTelemetryAgent {
     public static final boolean IS_PRESENT = hasAgent();
@@ -16,5 +15,4 @@ public final class OpenTelemetryAgent {
             return false;
         }
     }
-
 }

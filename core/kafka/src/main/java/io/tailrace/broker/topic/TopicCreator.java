@@ -141,7 +141,10 @@ final class TopicCreator {
     private Config effectiveConfig(NewTopic topic, Set<String> omitted) {
         try {
             return AdminCalls.await(dryRun(topic, omitted).config(topic.name()));
-        } catch (TopicAuthorizationException | UnsupportedVersionException e) {
+        } catch (TopicAuthorizationException e) {
+            return new Config(List.of());
+        } catch (UnsupportedVersionException e) {
+            // A multi-catch would compile to a superclass that the two do not share in older clients.
             return new Config(List.of());
         }
     }

@@ -1,6 +1,5 @@
 package io.tailrace.client.trace;
 
-
 /**
  * Records Tailrace's spans with a tracing library. The Spring starter provides one for Micrometer, and the module {@code
  * tailrace-opentelemetry} one for OpenTelemetry. Implementations must be thread-safe.

@@ -14,7 +14,8 @@ public final class W3cContext {
     private static final int MAX_STATE = 512;
 
     /** A version after 00 may append fields. */
-    private static final Pattern PARENT = Pattern.compile("(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}(-[!-~]*)?");
+    private static final Pattern PARENT = Pattern.compile(
+            "(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}(-[!-~]*)?");
 
     private final String traceparent;
     private final @Nullable String tracestate;
@@ -35,7 +36,9 @@ public final class W3cContext {
     }
 
     private static @Nullable String usablePart(String state) {
-        String kept = state.length() <= MAX_STATE ? state : state.substring(0, Math.max(0, state.lastIndexOf(',', MAX_STATE)));
+        String kept = state.length() <= MAX_STATE
+                ? state
+                : state.substring(0, Math.max(0, state.lastIndexOf(',', MAX_STATE)));
         return !kept.isBlank() && kept.chars().allMatch(c -> c == '\t' || (c >= ' ' && c <= '~')) ? kept : null;
     }
 
@@ -61,6 +64,8 @@ public final class W3cContext {
 
     /** Returns the one or two headers by name. */
     public Map<String, String> headers() {
-        return tracestate == null ? Map.of(TRACEPARENT, traceparent) : Map.of(TRACEPARENT, traceparent, TRACESTATE, tracestate);
+        return tracestate == null
+                ? Map.of(TRACEPARENT, traceparent)
+                : Map.of(TRACEPARENT, traceparent, TRACESTATE, tracestate);
     }
 }

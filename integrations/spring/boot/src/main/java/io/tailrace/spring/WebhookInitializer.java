@@ -22,7 +22,8 @@ final class WebhookInitializer implements ApplicationContextInitializer<Configur
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
-        if (ClassUtils.isPresent("io.tailrace.executor.webhook.WebhookHandler", context.getClassLoader()) && mentionsWebhooks(context)) {
+        if (ClassUtils.isPresent("io.tailrace.executor.webhook.WebhookHandler", context.getClassLoader())
+                && mentionsWebhooks(context)) {
             WebhookHandler.prepareJvm();
         }
     }
@@ -37,7 +38,8 @@ final class WebhookInitializer implements ApplicationContextInitializer<Configur
         }
         try {
             String location = context.getEnvironment().getProperty("tailrace.config", "classpath:tailrace.yml");
-            Resource file = ResourceUtils.isUrl(location) ? context.getResource(location) : new FileSystemResource(location);
+            Resource file =
+                    ResourceUtils.isUrl(location) ? context.getResource(location) : new FileSystemResource(location);
             return file.getContentAsString(StandardCharsets.UTF_8).contains("webhooks");
         } catch (IOException | IllegalArgumentException e) {
             // The file is optional, and the start reports a wrong location.

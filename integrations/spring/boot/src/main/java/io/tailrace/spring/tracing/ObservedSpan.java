@@ -24,7 +24,9 @@ final class ObservedSpan implements OpenSpan {
         SpanHandler.SpecContext described = new SpanHandler.SpecContext(spec);
         this.handler = handler;
         this.context = described;
-        this.observation = Observation.createNotStarted("tailrace." + spec.kind().name().toLowerCase(Locale.ROOT), () -> described, registry).contextualName(spec.name());
+        this.observation = Observation.createNotStarted(
+                        "tailrace." + spec.kind().name().toLowerCase(Locale.ROOT), () -> described, registry)
+                .contextualName(spec.name());
         spec.attributes().forEach(this::set);
         this.scope = observation.start().openScope();
     }

@@ -52,11 +52,14 @@ final class SpanHandler implements TracingObservationHandler<SpanHandler.SpecCon
         Span current = isAttempt ? null : tracer.currentSpan();
         Span.Builder builder = current != null
                 ? tracer.spanBuilder().setParent(current.context())
-                : spec.stored().map(this::childOf).orElseGet(() -> tracer.spanBuilder().setNoParent());
+                : spec.stored()
+                        .map(this::childOf)
+                        .orElseGet(() -> tracer.spanBuilder().setNoParent());
         if (isAttempt) {
             spec.stored().ifPresent(stored -> builder.addLink(new Link(idsOf(stored))));
         }
-        getTracingContext(context).setSpan(builder.name(spec.name()).kind(kindOf(spec)).start());
+        getTracingContext(context)
+                .setSpan(builder.name(spec.name()).kind(kindOf(spec)).start());
     }
 
     @Override
@@ -77,8 +80,11 @@ final class SpanHandler implements TracingObservationHandler<SpanHandler.SpecCon
         Map<String, String> headers = new HashMap<>();
         propagator.inject(ids, headers, (carrier, name, value) -> headers.put(name, value));
         // B3 trace ids may have only 64 bits.
-        String traceparent = headers.computeIfAbsent(W3cContext.TRACEPARENT, absent -> "00-%32s-%s-%s"
-                .formatted(ids.traceId(), ids.spanId(), Boolean.TRUE.equals(ids.sampled()) ? "01" : "00").replace(' ', '0'));
+        String traceparent = headers.computeIfAbsent(
+                W3cContext.TRACEPARENT,
+                absent -> "00-%32s-%s-%s"
+                        .formatted(ids.traceId(), ids.spanId(), Boolean.TRUE.equals(ids.sampled()) ? "01" : "00")
+                        .replace(' ', '0'));
         return W3cContext.parse(traceparent, headers.get(W3cContext.TRACESTATE));
     }
 
@@ -90,7 +96,11 @@ final class SpanHandler implements TracingObservationHandler<SpanHandler.SpecCon
     }
 
     private TraceContext idsOf(W3cContext stored) {
-        return tracer.traceContextBuilder().traceId(stored.traceId()).spanId(stored.spanId()).sampled(stored.isSampled()).build();
+        return tracer.traceContextBuilder()
+                .traceId(stored.traceId())
+                .spanId(stored.spanId())
+                .sampled(stored.isSampled())
+                .build();
     }
 
     private static Span.Kind kindOf(SpanSpec spec) {

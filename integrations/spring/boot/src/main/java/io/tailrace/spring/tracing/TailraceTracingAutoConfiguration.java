@@ -29,7 +29,8 @@ public class TailraceTracingAutoConfiguration {
     /** Null if tracing is off. No condition can tell, because Boot declares a tracer even without a tracing library. */
     @Bean
     @ConditionalOnMissingBean
-    @Nullable Tracing tailraceTracing(ObjectProvider<ObservationRegistry> registries, SpanHandler handler) {
+    @Nullable
+    Tracing tailraceTracing(ObjectProvider<ObservationRegistry> registries, SpanHandler handler) {
         ObservationRegistry registry = handler.getTracer().equals(Tracer.NOOP) ? null : registries.getIfUnique();
         return registry == null ? null : spec -> new ObservedSpan(spec, registry, handler);
     }
