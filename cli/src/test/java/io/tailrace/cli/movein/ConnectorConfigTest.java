@@ -134,6 +134,17 @@ class ConnectorConfigTest {
                 .isEqualTo("{\"items\":[]}");
     }
 
+    /** The command line has OpenTelemetry on its class path, which EventRouter notices. */
+    @Test
+    void treatsDebeziumsTracingColumnAsAnyOther() throws IOException {
+        MovedTable table = read(PROPERTIES + "transforms.o.table.fields.additional.placement=tracingspancontext:header")
+                .define("public", "outbox", Stream.of("id", "aggregatetype", "aggregateid", "payload", "tracingspancontext")
+                        .map(name -> new MovedTable.Column(name, "text", -1, "", true)).toList());
+
+        assertThat(new EventRouterConverter("", table).convert(List.of("1", "orders", "k", "{}", "a=b")).headers().entries())
+                .anyMatch(header -> header.key().endsWith("tracingspancontext"));
+    }
+
     @Test
     void followsOldListsOnlyInFileOfDebezium1() throws IOException {
         ConnectorConfig config =
