@@ -187,6 +187,8 @@
             <!-- A distinct file name avoids a clash with test-kit's logback-test.xml. -->
             <logback.configurationFile>system-tests-logback.xml</logback.configurationFile>
             <test.fork>0${surefire.forkNumber}</test.fork>
+            <!-- Webhooks need this before the JVM's first HTTP client, which another test may create. -->
+            <jdk.httpclient.allowRestrictedHeaders>host</jdk.httpclient.allowRestrictedHeaders>
             <houses.maven>${maven.home}/bin/mvn</houses.maven>
             <houses>${houses}</houses>
           </systemPropertyVariables>

@@ -78,7 +78,6 @@ class ObservationTest {
                 assertThat(rows).allMatch(row -> row.endsWith(" vendor=1"));
                 assertThat(seen).containsEntry("tracestate", "vendor=1");
             }
-            System.err.println("DBG " + library + format + rows + seen + span("process fail").getTags());
             assertThat(span("process fail").getError()).hasMessage("java.lang.IllegalStateException");
             assertThat(spans).noneMatch(span -> span.getName().contains("unsampled") || span.getTags().toString().contains("t0ps3cret"));
             assertThat(meters.get("tailrace.process").timers()).hasSize(2);
