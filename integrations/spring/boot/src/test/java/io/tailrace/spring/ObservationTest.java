@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.exporter.FinishedSpan;
@@ -29,10 +30,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.MDC;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.boot.micrometer.tracing.opentelemetry.autoconfigure.OpenTelemetryEventPublisherBeansApplicationListener;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.http.client.SimpleClientHttpRequestFactory;
@@ -40,6 +43,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.mock.http.client.MockClientHttpResponse;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ClassUtils;
 import org.springframework.web.client.RestClient;
 
@@ -91,6 +95,19 @@ class ObservationTest {
         String parent = "00-%s-%s-01".formatted(TRACE, PARENT);
         application("opentelemetry").withPropertyValues("spring.datasource.url=" + stack.jdbcUrl(), "spring.datasource.username=postgres", "management.observations.enable.tailrace=false")
                 .run(context -> assertThat(run(context, "ship", parent)).hasSize(2).allMatch(row -> row.startsWith(parent)));
+    }
+
+    @Test
+    void writeBelongsToTheRequestWithLazyBeansAndNoExecutor(Stack stack) throws Exception {
+        TailraceTemplateTest.migrate(stack);
+        application("opentelemetry").withClassLoader(new FilteredClassLoader("io.tailrace.executor", "io.tailrace.runtime"))
+                .withBean(LazyInitializationBeanFactoryPostProcessor.class)
+                .withPropertyValues("spring.datasource.url=" + stack.jdbcUrl(), "spring.datasource.username=postgres").run(context -> {
+            var transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+            Observation.createNotStarted("request", context.getBean(ObservationRegistry.class))
+                    .observe(() -> transaction.executeWithoutResult(status -> context.getBean(TailraceTemplate.class).schedule(Command.of("ship"))));
+            assertThat(span("send ship").getParentId()).isEqualTo(span("request").getSpanId());
+        });
     }
 
     @Test

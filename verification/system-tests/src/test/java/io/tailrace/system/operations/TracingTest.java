@@ -18,15 +18,18 @@ import io.tailrace.client.Command;
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.trace.Tracing;
+import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.webhook.WebhookHandler;
 import io.tailrace.opentelemetry.OpenTelemetryTracing;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestPipeline;
+import io.tailrace.testing.TailraceTesting;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -39,6 +42,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.Statement;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -88,6 +92,18 @@ class TracingTest {
         }
         assertThat(spans("send ship", 1).toString()).contains("PSQLException", "ERROR").doesNotContain("t0ps3cret");
         assertThat(Span.current().getSpanContext().isValid()).isFalse();
+    }
+
+    @Test
+    void webhookForwardsBothHeadersWithTracingOff(Stack stack) throws Exception {
+        try (Receiver receiver = new Receiver(); TestPipeline pipeline = TestPipeline.migrated(stack, receiver::asWebhook); Connection connection = stack.connect()) {
+            connection.setAutoCommit(false);
+            TailraceTesting.builder(connection)
+                    .handlers(WebhookHandler.addTo(Handlers.none(), pipeline.config().executor().webhooks(), Clock.systemUTC()))
+                    .origin(() -> new Origin(null, null, null, null, null, traceparent(PARENT))).build()
+                    .run(Command.of("notify").header("tracestate", "vendor=1"));
+            assertThat(receiver.contexts).containsExactly(traceparent(PARENT) + " vendor=1");
+        }
     }
 
     @Test

@@ -38,10 +38,12 @@ final class JavaSurface {
 
     private static final List<String> PACKAGES = List.of(
             "io.tailrace.client",
+            "io.tailrace.client.trace",
             "io.tailrace.executor.handler",
             "io.tailrace.executor.method",
             "io.tailrace.executor.payload",
             "io.tailrace.jackson3",
+            "io.tailrace.opentelemetry",
             "io.tailrace.spring.test",
             "io.tailrace.testing");
     private static final List<Class<?>> ENTRY_POINTS = List.of(
