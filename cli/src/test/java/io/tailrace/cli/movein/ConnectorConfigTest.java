@@ -138,10 +138,17 @@ class ConnectorConfigTest {
     @Test
     void treatsDebeziumsTracingColumnAsAnyOther() throws IOException {
         MovedTable table = read(PROPERTIES + "transforms.o.table.fields.additional.placement=tracingspancontext:header")
-                .define("public", "outbox", Stream.of("id", "aggregatetype", "aggregateid", "payload", "tracingspancontext")
-                        .map(name -> new MovedTable.Column(name, "text", -1, "", true)).toList());
+                .define(
+                        "public",
+                        "outbox",
+                        Stream.of("id", "aggregatetype", "aggregateid", "payload", "tracingspancontext")
+                                .map(name -> new MovedTable.Column(name, "text", -1, "", true))
+                                .toList());
 
-        assertThat(new EventRouterConverter("", table).convert(List.of("1", "orders", "k", "{}", "a=b")).headers().entries())
+        assertThat(new EventRouterConverter("", table)
+                        .convert(List.of("1", "orders", "k", "{}", "a=b"))
+                        .headers()
+                        .entries())
                 .anyMatch(header -> header.key().endsWith("tracingspancontext"));
     }
 

@@ -1,6 +1,7 @@
 package io.tailrace.cli.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.executor.handler.Handlers;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -14,15 +15,23 @@ class ProcessTracingTest {
     @Test
     void isOffUnlessAnExportIsRequested() {
         assertThat(isRequested(Map.of("otel.service.name", "shop"))).isFalse();
-        assertThat(isRequested(Map.of(ENDPOINT, URL, "otel.sdk.disabled", "TRUE"))).isFalse();
-        assertThat(isRequested(Map.of(ENDPOINT, URL, "otel.traces.exporter", "none"))).isFalse();
+        assertThat(isRequested(Map.of(ENDPOINT, URL, "otel.sdk.disabled", "TRUE")))
+                .isFalse();
+        assertThat(isRequested(Map.of(ENDPOINT, URL, "otel.traces.exporter", "none")))
+                .isFalse();
         assertThat(isRequested(Map.of(ENDPOINT, URL))).isTrue();
-        assertThat(isRequested(Map.of("otel.exporter.otlp.traces.endpoint", URL))).isTrue();
+        assertThat(isRequested(Map.of("otel.exporter.otlp.traces.endpoint", URL)))
+                .isTrue();
         assertThat(isRequested(Map.of("otel.traces.exporter", "otlp"))).isTrue();
     }
 
     @ParameterizedTest
-    @CsvSource({"otel.exporter.otlp.protocol, grpc", "otel.traces.sampler, sometimes", "otel.exporter.otlp.headers, Bearer token", "otel.exporter.otlp.traces.endpoint, ftp://user:token@collector.invalid"})
+    @CsvSource({
+        "otel.exporter.otlp.protocol, grpc",
+        "otel.traces.sampler, sometimes",
+        "otel.exporter.otlp.headers, Bearer token",
+        "otel.exporter.otlp.traces.endpoint, ftp://user:token@collector.invalid"
+    })
     void wrongSettingOnlyTurnsTracingOff(String name, String value) {
         System.setProperty(ENDPOINT, URL);
         System.setProperty(name, value);

@@ -1,6 +1,7 @@
 package io.tailrace.broker.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,9 @@ class TraceKeepingRecordTest {
             kept.headers().remove(name).add(name, new byte[] {2});
         }
 
-        assertThat(kept.headers()).map(header -> header.key() + header.value()[0]).containsExactly("traceparent1", "other2");
+        assertThat(kept.headers())
+                .map(header -> header.key() + header.value()[0])
+                .containsExactly("traceparent1", "other2");
         assertThat(TraceKeepingRecord.ifNeeded(original)).isSameAs(original);
     }
 }

@@ -1,6 +1,7 @@
 package io.tailrace.client.trace;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -10,16 +11,27 @@ class W3cContextTest {
     private static final String IDS = "-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-";
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "00-trace", "ff" + IDS + "01", "00" + IDS + "01-more", "00" + IDS + "01\n", "00" + IDS + "0A",
-        "00-00000000000000000000000000000000-00f067aa0ba902b7-01", "00-4bf92f3577b34da6a3ce929d0e0e4736-0000000000000000-01"})
+    @ValueSource(
+            strings = {
+                "",
+                "00-trace",
+                "ff" + IDS + "01",
+                "00" + IDS + "01-more",
+                "00" + IDS + "01\n",
+                "00" + IDS + "0A",
+                "00-00000000000000000000000000000000-00f067aa0ba902b7-01",
+                "00-4bf92f3577b34da6a3ce929d0e0e4736-0000000000000000-01"
+            })
     void ignoresMalformedParent(String parent) {
         assertThat(W3cContext.parse(parent, "a=1")).isEmpty();
     }
 
     @Test
     void readsLaterVersionsAndFlags() {
-        assertThat(W3cContext.parse("01" + IDS + "03-more", null).map(W3cContext::isSampled)).contains(true);
-        assertThat(W3cContext.parse("00" + IDS + "02", null).map(W3cContext::isSampled)).contains(false);
+        assertThat(W3cContext.parse("01" + IDS + "03-more", null).map(W3cContext::isSampled))
+                .contains(true);
+        assertThat(W3cContext.parse("00" + IDS + "02", null).map(W3cContext::isSampled))
+                .contains(false);
     }
 
     @Test

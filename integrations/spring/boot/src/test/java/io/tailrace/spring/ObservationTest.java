@@ -2,6 +2,7 @@ package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.Observation;
@@ -60,54 +61,80 @@ class ObservationTest {
     @CsvSource({"opentelemetry, w3c", "opentelemetry, b3", "brave, w3c", "brave, b3"})
     void attemptContinuesTheRowsTrace(String library, String format, Stack stack) throws Exception {
         TailraceTemplateTest.migrate(stack);
-        application(library).withPropertyValues("spring.datasource.url=" + stack.jdbcUrl(), "spring.datasource.username=postgres", "management.tracing.propagation.type=" + format).run(context -> {
-            var meters = new SimpleMeterRegistry();
-            context.getBean(ObservationRegistry.class).observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+        application(library)
+                .withPropertyValues(
+                        "spring.datasource.url=" + stack.jdbcUrl(),
+                        "spring.datasource.username=postgres",
+                        "management.tracing.propagation.type=" + format)
+                .run(context -> {
+                    var meters = new SimpleMeterRegistry();
+                    context.getBean(ObservationRegistry.class)
+                            .observationConfig()
+                            .observationHandler(new DefaultMeterObservationHandler(meters));
 
-            assertThat(run(context, "unsampled", "00-%s-%s-00".formatted(TRACE, PARENT))).hasSize(2).allMatch(row -> row.matches("00-" + TRACE + "-.{16}-00 .*"));
-            assertThat(run(context, "malformed", "00-trace")).hasSize(2).allMatch(row -> row.matches("00-.{32}-.{16}-0[13] .*") && !row.contains(TRACE) && !row.contains("vendor"));
-            run(context, "fail", "");
-            List<String> rows = run(context, "ship", "00-%s-%s-01".formatted(TRACE, PARENT));
+                    assertThat(run(context, "unsampled", "00-%s-%s-00".formatted(TRACE, PARENT)))
+                            .hasSize(2)
+                            .allMatch(row -> row.matches("00-" + TRACE + "-.{16}-00 .*"));
+                    assertThat(run(context, "malformed", "00-trace"))
+                            .hasSize(2)
+                            .allMatch(row -> row.matches("00-.{32}-.{16}-0[13] .*")
+                                    && !row.contains(TRACE)
+                                    && !row.contains("vendor"));
+                    run(context, "fail", "");
+                    List<String> rows = run(context, "ship", "00-%s-%s-01".formatted(TRACE, PARENT));
 
-            FinishedSpan attempt = span("process ship");
-            assertThat(attempt.getParentId()).isEqualTo(PARENT);
-            assertThat(attempt.getLinks()).hasSize(1);
-            for (FinishedSpan send : List.of(span("send template.ship"), span("send context.ship"))) {
-                assertThat(send.getParentId()).isEqualTo(attempt.getSpanId());
-                assertThat(rows).anyMatch(row -> row.startsWith("00-%s-%s-01".formatted(TRACE, send.getSpanId())));
-            }
-            assertThat(seen).containsEntry("logged", TRACE);
-            assertThat(seen.get(format.equals("b3") ? "b3" : "traceparent")).contains(TRACE);
-            if (library.equals("opentelemetry") && format.equals("w3c")) {
-                assertThat(rows).allMatch(row -> row.endsWith(" vendor=1"));
-                assertThat(seen).containsEntry("tracestate", "vendor=1");
-            }
-            assertThat(span("process fail").getError()).hasMessage("java.lang.IllegalStateException");
-            assertThat(spans).noneMatch(span -> span.getName().contains("unsampled") || span.getTags().toString().contains("t0ps3cret"));
-            assertThat(meters.get("tailrace.process").timers()).hasSize(2);
-            assertThat(meters.get("tailrace.send").timers()).hasSize(1);
-        });
+                    FinishedSpan attempt = span("process ship");
+                    assertThat(attempt.getParentId()).isEqualTo(PARENT);
+                    assertThat(attempt.getLinks()).hasSize(1);
+                    for (FinishedSpan send : List.of(span("send template.ship"), span("send context.ship"))) {
+                        assertThat(send.getParentId()).isEqualTo(attempt.getSpanId());
+                        assertThat(rows)
+                                .anyMatch(row -> row.startsWith("00-%s-%s-01".formatted(TRACE, send.getSpanId())));
+                    }
+                    assertThat(seen).containsEntry("logged", TRACE);
+                    assertThat(seen.get(format.equals("b3") ? "b3" : "traceparent"))
+                            .contains(TRACE);
+                    if (library.equals("opentelemetry") && format.equals("w3c")) {
+                        assertThat(rows).allMatch(row -> row.endsWith(" vendor=1"));
+                        assertThat(seen).containsEntry("tracestate", "vendor=1");
+                    }
+                    assertThat(span("process fail").getError()).hasMessage("java.lang.IllegalStateException");
+                    assertThat(spans)
+                            .noneMatch(span -> span.getName().contains("unsampled")
+                                    || span.getTags().toString().contains("t0ps3cret"));
+                    assertThat(meters.get("tailrace.process").timers()).hasSize(2);
+                    assertThat(meters.get("tailrace.send").timers()).hasSize(1);
+                });
     }
 
     @Test
     void disabledObservationsLeaveTheRowsContext(Stack stack) throws Exception {
         TailraceTemplateTest.migrate(stack);
         String parent = "00-%s-%s-01".formatted(TRACE, PARENT);
-        application("opentelemetry").withPropertyValues("spring.datasource.url=" + stack.jdbcUrl(), "spring.datasource.username=postgres", "management.observations.enable.tailrace=false")
-                .run(context -> assertThat(run(context, "ship", parent)).hasSize(2).allMatch(row -> row.startsWith(parent)));
+        application("opentelemetry")
+                .withPropertyValues(
+                        "spring.datasource.url=" + stack.jdbcUrl(),
+                        "spring.datasource.username=postgres",
+                        "management.observations.enable.tailrace=false")
+                .run(context ->
+                        assertThat(run(context, "ship", parent)).hasSize(2).allMatch(row -> row.startsWith(parent)));
     }
 
     @Test
     void writeBelongsToTheRequestWithLazyBeansAndNoExecutor(Stack stack) throws Exception {
         TailraceTemplateTest.migrate(stack);
-        application("opentelemetry").withClassLoader(new FilteredClassLoader("io.tailrace.executor", "io.tailrace.runtime"))
+        application("opentelemetry")
+                .withClassLoader(new FilteredClassLoader("io.tailrace.executor", "io.tailrace.runtime"))
                 .withBean(LazyInitializationBeanFactoryPostProcessor.class)
-                .withPropertyValues("spring.datasource.url=" + stack.jdbcUrl(), "spring.datasource.username=postgres").run(context -> {
-            var transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
-            Observation.createNotStarted("request", context.getBean(ObservationRegistry.class))
-                    .observe(() -> transaction.executeWithoutResult(status -> context.getBean(TailraceTemplate.class).schedule(Command.of("ship"))));
-            assertThat(span("send ship").getParentId()).isEqualTo(span("request").getSpanId());
-        });
+                .withPropertyValues("spring.datasource.url=" + stack.jdbcUrl(), "spring.datasource.username=postgres")
+                .run(context -> {
+                    var transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+                    Observation.createNotStarted("request", context.getBean(ObservationRegistry.class))
+                            .observe(() -> transaction.executeWithoutResult(status ->
+                                    context.getBean(TailraceTemplate.class).schedule(Command.of("ship"))));
+                    assertThat(span("send ship").getParentId())
+                            .isEqualTo(span("request").getSpanId());
+                });
     }
 
     @Test
@@ -122,26 +149,35 @@ class ObservationTest {
     private List<String> run(ApplicationContext context, String name, String traceparent) throws SQLException {
         DataSource dataSource = context.getBean(DataSource.class);
         JdbcTemplate jdbc = new JdbcTemplate(dataSource);
-        Handlers handlers = context.getBean(Handlers.class).toBuilder().add(handler(context, name)).build();
+        Handlers handlers = context.getBean(Handlers.class).toBuilder()
+                .add(handler(context, name))
+                .build();
         var manager = context.getBean(PlatformTransactionManager.class);
         var transaction = manager.getTransaction(null);
         try {
-            TailraceTesting.builder(DataSourceUtils.getConnection(dataSource)).handlers(handlers)
-                    .origin(() -> new Origin(null, null, null, null, null, traceparent.isEmpty() ? null : traceparent)).build()
+            var run = TailraceTesting.builder(DataSourceUtils.getConnection(dataSource))
+                    .handlers(handlers)
+                    .origin(() -> new Origin(null, null, null, null, null, traceparent.isEmpty() ? null : traceparent))
+                    .build()
                     .run(Command.of(name).json("\"t0ps3cret\"").header("tracestate", "vendor=1"));
-            return jdbc.query("SELECT traceparent, headers ->> 'tracestate' FROM tailrace.outbox", (row, n) -> row.getString(1) + " " + row.getString(2));
+            assertThat(run.error().isPresent()).as("%s", run).isEqualTo(name.equals("fail"));
+            return jdbc.query(
+                    "SELECT traceparent, headers ->> 'tracestate' FROM tailrace.outbox",
+                    (row, n) -> row.getString(1) + " " + row.getString(2));
         } finally {
             manager.rollback(transaction);
         }
     }
 
     private CommandHandler handler(ApplicationContext context, String name) {
-        RestClient partner = RestClient.builder().observationRegistry(context.getBean(ObservationRegistry.class))
+        RestClient partner = RestClient.builder()
+                .observationRegistry(context.getBean(ObservationRegistry.class))
                 .requestFactory(new SimpleClientHttpRequestFactory())
                 .requestInterceptor((request, body, next) -> {
                     seen.putAll(request.getHeaders().toSingleValueMap());
                     return new MockClientHttpResponse();
-                }).build();
+                })
+                .build();
         return CommandHandler.of(name, String.class, (payload, command) -> {
             if (name.equals("fail")) {
                 throw new IllegalStateException("cannot use " + payload);
@@ -156,7 +192,15 @@ class ObservationTest {
     }
 
     private FinishedSpan span(String name) {
-        return await(name).pollDelay(Duration.ZERO).atMost(Duration.ofMinutes(1)).until(() -> spans.stream().filter(span -> span.getName().equals(name)).findFirst(), Optional::isPresent).orElseThrow();
+        return await(name)
+                .pollDelay(Duration.ZERO)
+                .atMost(Duration.ofMinutes(1))
+                .until(
+                        () -> spans.stream()
+                                .filter(span -> span.getName().equals(name))
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
     }
 
     private ApplicationContextRunner application(String library) {
@@ -166,9 +210,15 @@ class ObservationTest {
                 .filter(name -> name.matches(".*(" + library + "|observation|tracing)(\\.autoconfigure)?\\.\\w+"))
                 .map(name -> ClassUtils.resolveClassName(name, null))
                 .toArray(Class<?>[]::new);
-        return AutoConfigurationTest.OFFLINE.withConfiguration(AutoConfigurations.of(configurations))
-                .withInitializer(context -> context.addApplicationListener(new OpenTelemetryEventPublisherBeansApplicationListener()))
+        return AutoConfigurationTest.OFFLINE
+                .withConfiguration(AutoConfigurations.of(configurations))
+                .withInitializer(context ->
+                        context.addApplicationListener(new OpenTelemetryEventPublisherBeansApplicationListener()))
                 .withBean(SpanReporter.class, () -> spans::add)
-                .withPropertyValues("tailrace.config=classpath:offline.yml", "spring.datasource.hikari.minimum-idle=1", "management.tracing.sampling.probability=1", "management.opentelemetry.tracing.export.schedule-delay=10ms");
+                .withPropertyValues(
+                        "tailrace.config=classpath:offline.yml",
+                        "spring.datasource.hikari.minimum-idle=1",
+                        "management.tracing.sampling.probability=1",
+                        "management.opentelemetry.tracing.export.schedule-delay=10ms");
     }
 }

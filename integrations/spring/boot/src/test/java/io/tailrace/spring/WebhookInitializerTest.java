@@ -1,6 +1,7 @@
 package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.testkit.ChildJvm;
 import java.io.IOException;
 import java.net.http.HttpRequest;
@@ -22,15 +23,22 @@ class WebhookInitializerTest {
         }
 
         public static void main(String[] arguments) {
-            new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE).run(arguments).close();
+            new SpringApplicationBuilder(Application.class)
+                    .web(WebApplicationType.NONE)
+                    .run(arguments)
+                    .close();
         }
     }
 
     @Test
     @Tag("ci")
     void allowsTheHostHeaderBeforeAnyBeanExists() {
-        try (ChildJvm child = ChildJvm.of(Application.class).arguments("--tailrace.executor.webhooks[a.b].url=https://hooks.invalid").start()) {
-            assertThat(child.awaitExit(Duration.ofMinutes(2))).as("%s", child.output()).isZero();
+        try (ChildJvm child = ChildJvm.of(Application.class)
+                .arguments("--tailrace.executor.webhooks[a.b].url=https://hooks.invalid")
+                .start()) {
+            assertThat(child.awaitExit(Duration.ofMinutes(2)))
+                    .as("%s", child.output())
+                    .isZero();
         }
     }
 
@@ -38,8 +46,10 @@ class WebhookInitializerTest {
     void looksForWebhooksInTheFile(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("tailrace.yml"), "executor: {webhooks: {}}");
         new ApplicationContextRunner()
-                .run(context -> assertThat(WebhookInitializer.mentionsWebhooks(context)).isFalse())
+                .run(context ->
+                        assertThat(WebhookInitializer.mentionsWebhooks(context)).isFalse())
                 .withPropertyValues("tailrace.config=" + file)
-                .run(context -> assertThat(WebhookInitializer.mentionsWebhooks(context)).isTrue());
+                .run(context ->
+                        assertThat(WebhookInitializer.mentionsWebhooks(context)).isTrue());
     }
 }

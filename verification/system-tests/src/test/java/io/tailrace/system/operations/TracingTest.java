@@ -3,6 +3,7 @@ package io.tailrace.system.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
 import com.sun.net.httpserver.HttpServer;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanContext;
@@ -64,19 +65,31 @@ class TracingTest {
 
     private final InMemorySpanExporter exporter = InMemorySpanExporter.create();
     private final Tracing tracing = OpenTelemetryTracing.of(OpenTelemetrySdk.builder()
-            .setTracerProvider(SdkTracerProvider.builder().addSpanProcessor(SimpleSpanProcessor.create(exporter)).build()).build());
-    private final TailraceClient client = TailraceClient.builder().tracing(tracing).build();
+            .setTracerProvider(SdkTracerProvider.builder()
+                    .addSpanProcessor(SimpleSpanProcessor.create(exporter))
+                    .build())
+            .build());
+    private final TailraceClient client =
+            TailraceClient.builder().tracing(tracing).build();
 
     @Test
     void writeStoresItsSpanAndRespectsTheRowsHeaders(Stack stack) throws Exception {
         TestPipeline.migrated(stack, settings -> settings).close();
         Event event = Event.of("sales.placed").standingAlone();
-        try (Connection connection = stack.connect(); Statement statement = connection.createStatement()) {
-            inRequest(() -> client.outbox().publishAll(connection, List.of(event.key("1"), event.key("2").header("tracestate", "own=1"), event.key("3").header("full", "x".repeat(16_380)))));
+        try (Connection connection = stack.connect();
+                Statement statement = connection.createStatement()) {
+            inRequest(() -> client.outbox()
+                    .publishAll(
+                            connection,
+                            List.of(
+                                    event.key("1"),
+                                    event.key("2").header("tracestate", "own=1"),
+                                    event.key("3").header("full", "x".repeat(16_380)))));
 
             SpanData send = spans("send sales.placed", 1).get(0);
             assertThat(attributes(send)).containsEntry("messaging.batch.message_count", 3L);
-            try (ResultSet row = statement.executeQuery("SELECT traceparent, array_agg(headers ->> 'tracestate' ORDER BY ordering_key) FROM tailrace.outbox GROUP BY 1")) {
+            try (ResultSet row = statement.executeQuery(
+                    "SELECT traceparent, array_agg(headers ->> 'tracestate' ORDER BY ordering_key) FROM tailrace.outbox GROUP BY 1")) {
                 row.next();
                 assertThat(row.getString(1)).isEqualTo(traceparent(send.getSpanId()));
                 assertThat(row.getString(2)).isEqualTo("{vendor=1,own=1,NULL}");
@@ -88,19 +101,29 @@ class TracingTest {
     void failedWriteNamesOnlyTheErrorsClass(Stack stack) throws Exception {
         TestPipeline.migrated(stack, settings -> settings).close();
         try (Connection connection = stack.connect()) {
-            assertThatThrownBy(() -> client.commands().schedule(connection, Command.of("ship").json("{t0ps3cret}").standingAlone())).hasMessageContaining("t0ps3cret");
+            assertThatThrownBy(() -> client.commands()
+                            .schedule(
+                                    connection,
+                                    Command.of("ship").json("{t0ps3cret}").standingAlone()))
+                    .hasMessageContaining("t0ps3cret");
         }
-        assertThat(spans("send ship", 1).toString()).contains("PSQLException", "ERROR").doesNotContain("t0ps3cret");
+        assertThat(spans("send ship", 1).toString())
+                .contains("PSQLException", "ERROR")
+                .doesNotContain("t0ps3cret");
         assertThat(Span.current().getSpanContext().isValid()).isFalse();
     }
 
     @Test
     void webhookForwardsBothHeadersWithTracingOff(Stack stack) throws Exception {
-        try (Receiver receiver = new Receiver(); TestPipeline pipeline = TestPipeline.migrated(stack, receiver::asWebhook); Connection connection = stack.connect()) {
+        try (Receiver receiver = new Receiver();
+                TestPipeline pipeline = TestPipeline.migrated(stack, receiver::asWebhook);
+                Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             TailraceTesting.builder(connection)
-                    .handlers(WebhookHandler.addTo(Handlers.none(), pipeline.config().executor().webhooks(), Clock.systemUTC()))
-                    .origin(() -> new Origin(null, null, null, null, null, traceparent(PARENT))).build()
+                    .handlers(WebhookHandler.addTo(
+                            Handlers.none(), pipeline.config().executor().webhooks(), Clock.systemUTC()))
+                    .origin(() -> new Origin(null, null, null, null, null, traceparent(PARENT)))
+                    .build()
                     .run(Command.of("notify").header("tracestate", "vendor=1"));
             assertThat(receiver.contexts).containsExactly(traceparent(PARENT) + " vendor=1");
         }
@@ -109,29 +132,49 @@ class TracingTest {
     @Test
     @Tag("ci")
     void retriesReplayAndWebhookStayInTheTraceOfAWalMessage(Stack stack) throws Exception {
-        Handlers handlers = Handlers.builder().tracing(tracing).add(EventHandler.of("billing", "sales.*", String.class, (payload, event) -> {
-            if (!event.isReplay()) {
-                throw new IllegalStateException("cannot use " + payload);
-            }
-            event.commands().schedule(event.connection(), Command.of("notify"));
-            return Result.success();
-        })).build();
+        Handlers handlers = Handlers.builder()
+                .tracing(tracing)
+                .add(EventHandler.of("billing", "sales.*", String.class, (payload, event) -> {
+                    if (!event.isReplay()) {
+                        throw new IllegalStateException("cannot use " + payload);
+                    }
+                    event.commands().schedule(event.connection(), Command.of("notify"));
+                    return Result.success();
+                }))
+                .build();
         try (Receiver receiver = new Receiver();
-                TestPipeline pipeline = TestPipeline.migrated(stack, settings -> receiver.asWebhook(settings).with("outbox.mode", "message").route("sales.*").subscription("billing", "sales.*"));
+                TestPipeline pipeline = TestPipeline.migrated(
+                        stack,
+                        settings -> receiver.asWebhook(settings)
+                                .with("outbox.mode", "message")
+                                .route("sales.*")
+                                .subscription("billing", "sales.*"));
                 Connection connection = stack.connect()) {
             pipeline.launch(PipelineStage.EXECUTOR, pipeline.newExecutor(handlers));
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            UUID id = inRequest(() -> TailraceClient.builder().tracing(tracing).outboxMode(OutboxMode.MESSAGE).build().outbox().publish(connection, Event.of("sales.placed").json("\"t0ps3cret\"").standingAlone()));
-            await().atMost(PATIENCE).until(() -> pipeline.run("dlq list --channel billing").contains(id.toString()));
+            UUID id = inRequest(() -> TailraceClient.builder()
+                    .tracing(tracing)
+                    .outboxMode(OutboxMode.MESSAGE)
+                    .build()
+                    .outbox()
+                    .publish(
+                            connection,
+                            Event.of("sales.placed").json("\"t0ps3cret\"").standingAlone()));
+            await().atMost(PATIENCE)
+                    .until(() -> pipeline.run("dlq list --channel billing").contains(id.toString()));
             pipeline.run("dlq replay --channel billing --name sales.*");
 
             SpanData send = spans("send sales.placed", 1).get(0);
             List<SpanData> attempts = spans("process sales.placed", 4);
-            assertThat(attempts).map(span -> attributes(span).get("tailrace.outcome") + " " + attributes(span).containsKey("tailrace.replay"))
+            assertThat(attempts)
+                    .map(span -> attributes(span).get("tailrace.outcome") + " "
+                            + attributes(span).containsKey("tailrace.replay"))
                     .containsExactly("failed false", "failed false", "dead false", "completed true");
             assertThat(attempts).allSatisfy(attempt -> {
                 assertThat(attempt.getParentSpanId()).isEqualTo(send.getSpanId());
-                assertThat(attempt.getLinks()).map(link -> link.getSpanContext().getSpanId()).containsExactly(send.getSpanId());
+                assertThat(attempt.getLinks())
+                        .map(link -> link.getSpanContext().getSpanId())
+                        .containsExactly(send.getSpanId());
                 assertThat(attributes(attempt)).containsEntry("messaging.message.id", id.toString());
             });
             SpanData last = attempts.get(3);
@@ -148,13 +191,22 @@ class TracingTest {
     @Test
     @Tag("ci")
     void runExportsItsLastSpansWhenItStops(Stack stack, @TempDir Path directory) throws Exception {
-        try (Receiver receiver = new Receiver(); Receiver collector = new Receiver(); Connection connection = stack.connect()) {
+        try (Receiver receiver = new Receiver();
+                Receiver collector = new Receiver();
+                Connection connection = stack.connect()) {
             TestPipeline.migrated(stack, settings -> settings).close();
-            Path file = Files.writeString(directory.resolve("tailrace.yml"), receiver.asWebhook(PipelineSettings.of(stack, directory)).yaml());
-            inRequest(() -> client.commands().schedule(connection, Command.of("notify").standingAlone()));
-            try (ChildJvm run = ChildJvm.of(ChildPart.MAIN_CLASS).heap("384m").property("logback.configurationFile", "logback.xml")
-                    .property("otel.exporter.otlp.endpoint", collector.url()).property("otel.bsp.schedule.delay", "1h")
-                    .arguments("run", "--config", file.toString()).start()) {
+            Path file = Files.writeString(
+                    directory.resolve("tailrace.yml"),
+                    receiver.asWebhook(PipelineSettings.of(stack, directory)).yaml());
+            inRequest(() ->
+                    client.commands().schedule(connection, Command.of("notify").standingAlone()));
+            try (ChildJvm run = ChildJvm.of(ChildPart.MAIN_CLASS)
+                    .heap("384m")
+                    .property("logback.configurationFile", "logback.xml")
+                    .property("otel.exporter.otlp.endpoint", collector.url())
+                    .property("otel.bsp.schedule.delay", "1h")
+                    .arguments("run", "--config", file.toString())
+                    .start()) {
                 await().atMost(PATIENCE).until(() -> !receiver.contexts.isEmpty() || !run.isAlive());
                 run.terminate();
                 assertThat(run.awaitExit(PATIENCE)).as("%s", run.output()).isZero();
@@ -162,12 +214,20 @@ class TracingTest {
             String context = receiver.contexts.get(0);
             assertThat(context).startsWith("00-" + TRACE).endsWith("-01 vendor=1");
             String spanId = new String(HexFormat.of().parseHex(context.substring(36, 52)), StandardCharsets.ISO_8859_1);
-            assertThat(collector.bodies).singleElement().asString().contains("process notify", spanId).doesNotContain("t0ps3cret");
+            assertThat(collector.bodies)
+                    .singleElement()
+                    .asString()
+                    .contains("process notify", spanId)
+                    .doesNotContain("t0ps3cret");
         }
     }
 
     private static <T> T inRequest(Callable<T> work) throws Exception {
-        SpanContext request = SpanContext.create(TRACE, PARENT, TraceFlags.getSampled(), TraceState.builder().put("vendor", "1").build());
+        SpanContext request = SpanContext.create(
+                TRACE,
+                PARENT,
+                TraceFlags.getSampled(),
+                TraceState.builder().put("vendor", "1").build());
         return Context.root().with(Span.wrap(request)).wrap(work).call();
     }
 
@@ -176,7 +236,13 @@ class TracingTest {
     }
 
     private List<SpanData> spans(String name, int count) {
-        return await(name).atMost(PATIENCE).until(() -> exporter.getFinishedSpanItems().stream().filter(span -> span.getName().equals(name)).toList(), found -> found.size() >= count);
+        return await(name)
+                .atMost(PATIENCE)
+                .until(
+                        () -> exporter.getFinishedSpanItems().stream()
+                                .filter(span -> span.getName().equals(name))
+                                .toList(),
+                        found -> found.size() >= count);
     }
 
     private static Map<String, Object> attributes(SpanData span) {
@@ -195,7 +261,8 @@ class TracingTest {
             server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
             server.createContext("/", exchange -> {
                 bodies.add(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.ISO_8859_1));
-                contexts.add(exchange.getRequestHeaders().getFirst("traceparent") + " " + exchange.getRequestHeaders().getFirst("tracestate"));
+                contexts.add(exchange.getRequestHeaders().getFirst("traceparent") + " "
+                        + exchange.getRequestHeaders().getFirst("tracestate"));
                 exchange.sendResponseHeaders(200, -1);
                 exchange.close();
             });
@@ -207,7 +274,8 @@ class TracingTest {
         }
 
         PipelineSettings asWebhook(PipelineSettings settings) {
-            return settings.with("executor.webhooks.notify.url", url() + "/t0ps3cret").with("executor.webhooks.notify.allow-private", "true");
+            return settings.with("executor.webhooks.notify.url", url() + "/t0ps3cret")
+                    .with("executor.webhooks.notify.allow-private", "true");
         }
 
         @Override
