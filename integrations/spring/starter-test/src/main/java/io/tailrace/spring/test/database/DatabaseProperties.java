@@ -96,7 +96,7 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
     /** Whether the test may migrate the database at this URL. */
     boolean isTemporary(String url) {
         String address = JdbcUrls.address(url);
-        return url.startsWith("jdbc:tc:")
+        return JdbcUrls.startsContainer(url)
                 || Stream.of(embedded.values().stream(), ofContainer("jdbcUrl").stream(), source.urlsOfTest())
                         .flatMap(urls -> urls)
                         .anyMatch(known -> JdbcUrls.address(known).equals(address));
@@ -125,7 +125,7 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
     }
 
     private boolean isContainerUrl() {
-        return configuredUrl.startsWith("jdbc:tc:");
+        return JdbcUrls.startsContainer(source.inlined(URL).orElse(configuredUrl));
     }
 
     /** Reads a property of the connection details that Boot has made for a container. Boot 4 has moved their type. */

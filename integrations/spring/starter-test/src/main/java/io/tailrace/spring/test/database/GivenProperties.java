@@ -29,8 +29,11 @@ record GivenProperties(ConfigurableEnvironment environment) {
     private static final Set<String> OF_TEST =
             Set.of(INLINED, "Dynamic Test Properties", "testcontainersPropertySource", "test");
 
-    boolean isInlined(String key) {
-        return sources().anyMatch(source -> source.getName().equals(INLINED) && source.containsProperty(key));
+    /** Returns the value in the test's annotation. */
+    Optional<String> inlined(String key) {
+        return Optional.ofNullable(environment.getPropertySources().get(INLINED))
+                .map(source -> source.getProperty(key))
+                .map(value -> resolve(value.toString()));
     }
 
     /** Whether the test sets the key, or a placeholder in its value. Asks for no dynamic value, which may start a container. */

@@ -16,6 +16,10 @@ final class JdbcUrls {
         return url.matches("(?s)jdbc:(?!tc:)([\\w-]+:)*postgresql:.*");
     }
 
+    static boolean startsContainer(String url) {
+        return url.startsWith("jdbc:tc:");
+    }
+
     static String address(String url) {
         return url.replaceFirst("(?s)\\?.*", "");
     }

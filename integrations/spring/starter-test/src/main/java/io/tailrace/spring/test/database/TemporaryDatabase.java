@@ -63,7 +63,7 @@ record TemporaryDatabase() implements ContextCustomizerFactory, ContextCustomize
         // Test slices would otherwise look for H2.
         Map<String, Object> forced = new HashMap<>(Map.of("spring.test.database.replace", "NONE"));
         Map<String, Object> defaults = new HashMap<>();
-        if (!given.isInlined(DatabaseProperties.URL)) {
+        if (given.inlined(DatabaseProperties.URL).map(JdbcUrls::startsContainer).orElse(true)) {
             defaults.put("tailrace.migrate", "true");
         }
         boolean hasRuntime = ClassUtils.isPresent("io.tailrace.runtime.Tailrace", context.getClassLoader());

@@ -83,6 +83,18 @@ class TemporaryDatabaseTest {
     }
 
     @Test
+    void migratesAnInlinedUrlOnlyIfItStartsAContainer() {
+        try (var started = SpringTests.load(InlinedContainer.class);
+                var existing = SpringTests.load(InlinedServer.class)) {
+            assertThat(started.getEnvironment().getProperty("tailrace.migrate")).isEqualTo("true");
+            assertThat(started.getEnvironment().getProperty("spring.flyway.url"))
+                    .startsWith("jdbc:tc:");
+            assertThat(existing.getEnvironment().getProperty("tailrace.migrate"))
+                    .isNull();
+        }
+    }
+
+    @Test
     void refusesAnAddressInCode() {
         assertThatThrownBy(() -> SpringTests.load(InCode.class))
                 .rootCause()
@@ -133,6 +145,16 @@ class TemporaryDatabaseTest {
     @JdbcTest(properties = "spring.main.lazy-initialization=true")
     @AutoConfigureTailrace
     static class LazySlice extends Base {}
+
+    static class WithoutPool {}
+
+    @SpringBootTest(classes = WithoutPool.class, properties = "spring.datasource.url=jdbc:tc:postgresql:17:///shop")
+    static class InlinedContainer {}
+
+    @SpringBootTest(
+            classes = WithoutPool.class,
+            properties = "spring.datasource.url=jdbc:postgresql://unused.invalid/shop")
+    static class InlinedServer {}
 
     static class Dynamic extends Plain {
         @DynamicPropertySource
