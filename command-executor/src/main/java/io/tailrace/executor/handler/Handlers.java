@@ -87,6 +87,13 @@ public final class Handlers {
         return all;
     }
 
+    /** Returns whether an annotated method handles a command. */
+    public boolean hasCommandMethod() {
+        Stream<Ranged> ranged = content.byBaseName.values().stream().flatMap(List::stream);
+        return Stream.concat(content.byName.values().stream(), ranged.map(Ranged::handler))
+                .anyMatch(MethodHandler.class::isInstance);
+    }
+
     /** Returns a short hash of the handled command names and versions. */
     public String digest() {
         Set<String> all = new TreeSet<>(content.byName.keySet());

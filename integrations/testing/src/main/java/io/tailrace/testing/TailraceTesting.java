@@ -54,6 +54,7 @@ public final class TailraceTesting {
     private final TestSchedules schedules;
     private final TestSubscriptions subscriptions;
     private final TestTransactions transactions;
+    private final @Nullable Boolean drainEvents;
     private final TestClock clock = new TestClock();
 
     private TailraceTesting(Builder builder) {
@@ -63,6 +64,7 @@ public final class TailraceTesting {
         TailraceConfig config = DeclaredSettings.apply(builder.config, handlers);
         this.connection = builder.connection;
         this.transactions = builder.transactions;
+        this.drainEvents = builder.drainEvents;
         this.codec = handlers.payloadCodec().orElse(Payloads.DEFAULT_CODEC);
         this.client =
                 TailraceClient.builder().tables(tables).origin(builder.origin).build();
@@ -136,7 +138,8 @@ public final class TailraceTesting {
     }
 
     /**
-     * Handles due commands and events until none is left, including those that the handlers write.
+     * Handles due commands and events until none is left, including those that the handlers write. See {@link
+     * Builder#drainEvents} for when events are left out.
      *
      * <p>Commands run in order of due time, by the test clock. Each subscription then gets its events in insertion
      * order. A row that waits for a retry blocks later rows of its key.
@@ -149,7 +152,7 @@ public final class TailraceTesting {
      * @throws SQLException if the transaction is no longer usable
      */
     public Found<Run> drain() throws SQLException {
-        return drain(true);
+        return drain(drainEvents == null ? DrainDefault.runsEvents(executor.handlers()) : drainEvents);
     }
 
     private Found<Run> drain(boolean withEvents) throws SQLException {
@@ -299,6 +302,7 @@ public final class TailraceTesting {
         private List<Schedule> schedules = List.of();
         private OriginProvider origin = () -> Origin.NONE;
         private TailraceConfig config = DEFAULTS;
+        private @Nullable Boolean drainEvents;
         private TestTransactions transactions = new TestTransactions() {};
 
         private Builder(Connection connection) {
@@ -339,6 +343,15 @@ public final class TailraceTesting {
         public Builder config(TailraceConfig settings) {
             this.config = settings;
             return tables(settings.sources().get(0).tables()).schedules(settings.schedules());
+        }
+
+        /**
+         * Sets whether {@link TailraceTesting#drain()} runs event handlers. By default it does if any handler is an
+         * annotated method, or {@code tailrace-testing-postgres} is on the class path.
+         */
+        public Builder drainEvents(boolean enabled) {
+            this.drainEvents = enabled;
+            return this;
         }
 
         /** Lets a framework supply the transactions. */

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -43,6 +44,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @RealParts
 class TestSliceTest {
     private static @Nullable DataSource database;
+    private static final ThreadLocal<String> TENANT = ThreadLocal.withInitial(() -> "north");
 
     @Test
     void runsJpaHandlersAndRollsBack(Stack stack) throws Exception {
@@ -51,7 +53,12 @@ class TestSliceTest {
         database = JpaTransactionsTest.dataSource(stack);
         var framework = new TestContextManager(Cases.class);
         try {
-            for (String name : List.of("followsTheClock", "undoesFailedRuns", "runsSchedules", "followsTheClock")) {
+            for (String name : List.of(
+                    "followsTheClock",
+                    "undoesFailedRuns",
+                    "runsSchedules",
+                    "checksNoTenantWithoutHolder",
+                    "followsTheClock")) {
                 var cases = new Cases();
                 var method = Cases.class.getDeclaredMethod(name);
                 framework.prepareTestInstance(cases);
@@ -64,6 +71,18 @@ class TestSliceTest {
             }
         } finally {
             framework.afterTestClass();
+        }
+    }
+
+    private record Resolver() implements CurrentTenantIdentifierResolver<String> {
+        @Override
+        public String resolveCurrentTenantIdentifier() {
+            return Objects.requireNonNull(TENANT.get());
+        }
+
+        @Override
+        public boolean validateExistingCurrentSessions() {
+            return false;
         }
     }
 
@@ -112,6 +131,15 @@ class TestSliceTest {
             assertThat(saved()).containsExactly(7, 8);
         }
 
+        void checksNoTenantWithoutHolder() throws SQLException {
+            TENANT.set("south");
+            try {
+                assertThat(testing.run(save(1)).error()).isEmpty();
+            } finally {
+                TENANT.remove();
+            }
+        }
+
         private List<Integer> saved() {
             return entities.createQuery("SELECT id FROM effect ORDER BY id", Integer.class)
                     .getResultList();
@@ -139,6 +167,7 @@ class TestSliceTest {
                 factory.setDataSource(source);
                 factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
                 factory.setManagedTypes(PersistenceManagedTypes.of(Effect.class.getName()));
+                factory.getJpaPropertyMap().put("hibernate.tenant_identifier_resolver", new Resolver());
                 return factory;
             }
 

@@ -100,6 +100,15 @@ class DrainEventsTest {
     }
 
     @Test
+    void eventsRunWithoutAnnotatedMethods() throws SQLException {
+        var archive = EventHandler.of("archive", "*", Placed.class, (order, event) -> Result.success());
+        tailrace =
+                TailraceTesting.on(connection, Handlers.builder().add(archive).build());
+        place("a", 1);
+        assertThat(tailrace.drain().only().subscription()).contains("archive");
+    }
+
+    @Test
     void failedEventBlocksItsKeyForTheDeclaredDelay() throws SQLException {
         shop.failing.add(1);
         place("a", 1);
