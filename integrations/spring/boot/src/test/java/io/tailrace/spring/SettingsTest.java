@@ -11,9 +11,12 @@ import io.tailrace.spring.settings.SpringSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,7 +109,7 @@ class SettingsTest {
     }
 
     @Test
-    void variablesOverrideTheFileUnlessTheyHaveAnotherPurpose() throws IOException {
+    void variablesOverridePropertiesUnlessTheyHaveAnotherPurpose() throws IOException {
         Path file = Files.writeString(directory.resolve("tailrace.yml"), """
                 namespace: ${TAILRACE_NAMESPACE:-shop}-eu
                 kafka: {bootstrap-servers: "old.invalid:1", properties: {client: {rack: a}}}
@@ -121,9 +124,11 @@ class SettingsTest {
                 "TAILRACE_SUBSCRIPTIONS_ORDER_MAIL_EVENTS_0", "sales.*",
                 "TAILRACE_DB_PASSWORD", "${",
                 "TAILRACE_CONSOLE_PORT", "tcp://console.invalid:9480");
-        OFFLINE.withInitializer(context -> context.getEnvironment()
-                        .getPropertySources()
-                        .addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables)))
+        withVariables(variables)
+                .withPropertyValues(
+                        "tailrace.kafka.bootstrap-servers=other.invalid:1",
+                        "tailrace.kafka.properties.client.rack=c",
+                        "tailrace.executor.retry-by-name.billing.charge-card.base=3s")
                 .run(context -> {
                     var config = context.getBean(TailraceConfig.class);
                     assertThat(config.topicNames().rawEvents()).startsWith("shop-eu.");
@@ -134,6 +139,48 @@ class SettingsTest {
                     assertThat(config.executor().stopTimeout()).hasSeconds(1);
                     assertThat(config.subscriptionNames()).containsExactly("order-mail");
                 });
+    }
+
+    @Test
+    void aVariableNeverReplacesAValueOfTheFile() throws IOException {
+        Path file = Files.writeString(directory.resolve("tailrace.yml"), """
+                namespace: shop
+                sources: [{host: db.invalid, database: shop, user: shop}]
+                kafka: {bootstrap-servers: "kafka.invalid:1", properties: {client: {rack: a}}}
+                """);
+        Map<String, Object> variables = Map.of(
+                "TAILRACE_CONFIG", file.toString(),
+                "TAILRACE_NAMESPACE", "hunter2",
+                "TAILRACE_SOURCE_DATABASE", "hunter2",
+                "TAILRACE_SOURCES_0_DATABASE", "hunter2",
+                "TAILRACE_KAFKA_PROPERTIES_CLIENT_RACK", "hunter2",
+                "TAILRACE_KAFKA_BOOTSTRAP_SERVERS", "kafka.invalid:1",
+                "TAILRACE_EXECUTOR_WORKERS", "2");
+        List<String> lines = new ArrayList<>();
+        Logger log = Logger.getLogger(SpringSettings.class.getName());
+        log.setLevel(Level.INFO);
+        log.setFilter(line -> lines.add(line.getMessage()));
+        try {
+            withVariables(variables).run(context -> {
+                var config = context.getBean(TailraceConfig.class);
+                assertThat(config.namespace().value()).isEqualTo("shop");
+                assertThat(config.source().database()).isEqualTo("shop");
+                assertThat(config.kafka().properties()).isEqualTo(Map.of("client.rack", "a"));
+                assertThat(config.executor().workers()).isEqualTo(2);
+            });
+        } finally {
+            log.setFilter(null);
+            log.setLevel(null);
+        }
+        assertThat(String.join("\n", lines))
+                .contains("TAILRACE_NAMESPACE is ignored", "TAILRACE_EXECUTOR_WORKERS sets executor.workers")
+                .doesNotContain("hunter2", "BOOTSTRAP");
+    }
+
+    private static ApplicationContextRunner withVariables(Map<String, Object> variables) {
+        return OFFLINE.withInitializer(context -> context.getEnvironment()
+                .getPropertySources()
+                .addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables)));
     }
 
     @Test

@@ -23,6 +23,24 @@ public final class SettingsTree {
         return node;
     }
 
+    /** Returns the value of a key, however the tree spells and nests its names, or null. */
+    static @Nullable Object find(@Nullable Object tree, String key) {
+        String wanted = PropertyNames.uniform(key);
+        if (wanted.isEmpty()) {
+            return tree;
+        }
+        if (tree instanceof Map<?, ?> map) {
+            for (Map.Entry<?, ?> child : map.entrySet()) {
+                String name = PropertyNames.uniform(String.valueOf(child.getKey()));
+                Object found = wanted.startsWith(name) ? find(child.getValue(), wanted.substring(name.length())) : null;
+                if (found != null) {
+                    return found;
+                }
+            }
+        }
+        return null;
+    }
+
     /** Sets the value at a path, or removes it if the value is null. Skipped elements of a list are null. */
     public static void put(Map<String, Object> map, List<?> path, @Nullable Object value) {
         String name = path.get(0).toString();

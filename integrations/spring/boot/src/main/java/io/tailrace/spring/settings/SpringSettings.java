@@ -36,6 +36,8 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * in Boot, sections are merged, while a list comes from one property source alone. Immutable.
  */
 public final class SpringSettings {
+    private static final System.Logger LOG = System.getLogger(SpringSettings.class.getName());
+
     /**
      * Stands for a value whose placeholder Spring cannot resolve. It is invalid for every key, and so is reported only if
      * no profile, test or service connection replaces it.
@@ -63,6 +65,12 @@ public final class SpringSettings {
         /** Returns the path of the outermost list that this is part of, or else its own path. */
         List<Object> replaces() {
             return path.stream().takeWhile(String.class::isInstance).toList();
+        }
+
+        /** Returns {@link #replaces} in a form that is the same for all spellings. */
+        String target() {
+            return PropertyNames.uniform(
+                    replaces().stream().map(Object::toString).collect(Collectors.joining()));
         }
     }
 
@@ -187,15 +195,15 @@ public final class SpringSettings {
                 .toList();
     }
 
-    /** Overrides the keys of a file. A variable that the file uses in a placeholder means only what the file makes of it. */
+    /** Overrides the keys of a file. A variable may be meant for another program, so it replaces no value of the file. */
     public void applyTo(Map<String, Object> root) {
-        String file = root.toString();
+        Map<String, Object> file = new HashMap<>(root);
         Set<List<Object>> replaced = new HashSet<>();
         for (Setting given : settings) {
             Property property = given.property();
             Setting setting = given;
             if (property.isVariable()) {
-                if (file.contains("${" + property.name() + "}") || file.contains("${" + property.name() + ":")) {
+                if (!file.isEmpty() && yieldsToFile(given, file)) {
                     continue;
                 }
                 setting = new Setting(property, SettingsTree.spelledAsIn(root, given.path()), given.value());
@@ -205,6 +213,35 @@ public final class SpringSettings {
             }
             SettingsTree.put(root, setting.path(), setting.value());
         }
+    }
+
+    /** Logs what becomes of the variable, without its value, which may be a secret. */
+    private boolean yieldsToFile(Setting variable, Map<String, Object> file) {
+        String name = variable.property().name();
+        String text = file.toString();
+        if (text.contains("${" + name + "}") || text.contains("${" + name + ":")) {
+            return true;
+        }
+        if (settings.stream()
+                .anyMatch(other ->
+                        !other.property().isVariable() && other.target().equals(variable.target()))) {
+            return false;
+        }
+        boolean isAmongSources = variable.key().startsWith("source.") && file.containsKey("sources");
+        Object stated = SettingsTree.find(file, isAmongSources ? "sources" : variable.target());
+        if (stated == null) {
+            LOG.log(
+                    System.Logger.Level.INFO,
+                    "The environment variable %s sets %s, which the configuration file leaves out."
+                            .formatted(name, variable.key()));
+        } else if (!stated.equals(variable.value())
+                && !stated.equals(variable.property().source().getProperty(name))) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "The environment variable %s is ignored, because the configuration file decides %s. To use it, write ${%1$s} there."
+                            .formatted(name, variable.key()));
+        }
+        return stated != null;
     }
 
     /** Reads the tables and the outbox mode, which is all that a client needs. The other settings are dummies. */
