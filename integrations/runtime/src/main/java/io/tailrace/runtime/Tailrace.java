@@ -47,8 +47,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs an executor, and optionally the engine and the router, inside an application. It keeps the JVM alive until it is
- * closed, opens no port, handles no signal and never ends the JVM. Thread-safe.
+ * Runs an executor, and optionally the engine and the router, inside an application. Unless it has nothing to handle, it
+ * keeps the JVM alive until it is closed. It opens no port, handles no signal and never ends the JVM. Thread-safe.
  *
  * <p>A start throws {@link InvalidConfigException} or {@link StartRefused} if an operator must act. Only {@link Builder#migrate} changes the schema.
  */
@@ -97,11 +97,21 @@ public final class Tailrace implements AutoCloseable {
                         config,
                         parts::reload,
                         ConfigReloader.POLL_INTERVAL);
-        if (settings.keepAlive && !settings.parts.isEmpty()) {
+        if (settings.keepAlive
+                && settings.parts.stream()
+                        .anyMatch(part -> part != PartType.EXECUTOR || executorHasWork(config, settings.handlers))) {
             Thread keepAlive = new Thread(this::awaitClose, "tailrace-keep-alive");
             keepAlive.setDaemon(false);
             keepAlive.start();
         }
+    }
+
+    private static boolean executorHasWork(TailraceConfig config, Handlers handlers) {
+        return !handlers.names().isEmpty()
+                || !handlers.events().subscriptions().isEmpty()
+                || !handlers.schedules().isEmpty()
+                || !config.schedules().isEmpty()
+                || !config.executor().webhooks().isEmpty();
     }
 
     /** All other threads are daemons, so that one that is stuck cannot outlast {@link #close}. */

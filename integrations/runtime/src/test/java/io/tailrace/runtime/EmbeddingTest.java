@@ -11,12 +11,15 @@ import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.client.Command;
+import io.tailrace.client.OrderingKey;
+import io.tailrace.client.TailraceCommand;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.payload.Payloads;
 import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.schema.Ownership;
@@ -24,6 +27,7 @@ import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -34,6 +38,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -111,6 +116,34 @@ class EmbeddingTest {
             }
         }
         assertThat(logged.list).extracting(ILoggingEvent::getFormattedMessage).isEmpty();
+    }
+
+    @TailraceCommand("remind")
+    record Remind(@OrderingKey long orderId, Instant at) {}
+
+    @Test
+    void theClientWritesTypedRowsWithTheCodecsMapper(Stack stack, @TempDir Path state) throws Exception {
+        var remind = new Remind(7, Instant.parse("2040-01-02T03:04:05.123456789Z"));
+        String json = "{\"orderId\":7,\"at\":\"2040-01-02T03:04:05.123456789Z\"}";
+        try (Tailrace tailrace =
+                Tailrace.builder(properties(stack, state)).parts().start()) {
+            assertThat(tailrace.client().commands().command(remind))
+                    .isEqualTo(Command.of("remind").key("7").json(json));
+        }
+        assertThat(Payloads.DEFAULT_CODEC.read(json.getBytes(StandardCharsets.UTF_8), Remind.class))
+                .isEqualTo(remind);
+    }
+
+    @Test
+    void anExecutorWithNothingToHandleLetsTheJvmExit(Stack stack, @TempDir Path state) {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        try (Tailrace tailrace =
+                Tailrace.builder(properties(stack, state)).migrate().start()) {
+            assertThat(tailrace.health()).containsOnlyKeys("executor");
+            assertThat(Thread.getAllStackTraces().keySet())
+                    .filteredOn(thread -> !before.contains(thread))
+                    .noneMatch(thread -> thread.getName().equals("tailrace-keep-alive"));
+        }
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -8,10 +9,14 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.method.OnCommand;
 import io.tailrace.executor.method.OnEvent;
+import io.tailrace.runtime.Tailrace;
+import io.tailrace.runtime.parts.PartType;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
@@ -55,6 +60,8 @@ class WorkerApplicationTest {
     })
     static class Worker {
         final CompletableFuture<Integer> networkTimeout = new CompletableFuture<>();
+        final CompletableFuture<Boolean> slowBegan = new CompletableFuture<>();
+        final CompletableFuture<Boolean> stopping = new CompletableFuture<>();
 
         @Bean
         MeterRegistry registry() {
@@ -68,6 +75,16 @@ class WorkerApplicationTest {
 
         @OnEvent(subscription = "billing", events = "sales.*")
         void bill(EventContext event) {}
+
+        @OnCommand(name = "slow")
+        void slow(Connection connection) throws Exception {
+            slowBegan.complete(true);
+            stopping.get(2, TimeUnit.MINUTES);
+            try (var statement = connection.createStatement()) {
+                // The work takes longer than an executor waits outside Spring.
+                statement.execute("CREATE TABLE finished AS SELECT 1 AS one FROM pg_sleep(5)");
+            }
+        }
     }
 
     @Test
@@ -115,6 +132,27 @@ class WorkerApplicationTest {
                     .containsOnlyKeys("engine", "router", "executor");
             assertThat(before).containsAll(keepAliveThreads());
         }
+    }
+
+    @Test
+    @Tag("ci")
+    void shutdownLetsASlowHandlerCommit(Stack stack, @TempDir Path state) throws Exception {
+        migrate(stack);
+        stack.execute("INSERT INTO tailrace.internal_command (command_name) VALUES ('slow')");
+        try (var context = start(
+                        stack,
+                        any -> {},
+                        "tailrace.router.state-directory=" + state,
+                        "spring.lifecycle.timeout-per-shutdown-phase=2m");
+                var pipeline = Tailrace.builder(context.getBean(TailraceConfig.class))
+                        .parts(PartType.ENGINE, PartType.ROUTER)
+                        .start()) {
+            Worker worker = context.getBean(Worker.class);
+            worker.slowBegan.get(2, TimeUnit.MINUTES);
+            pipeline.close();
+            worker.stopping.complete(true);
+        }
+        assertThatCode(() -> stack.execute("DROP TABLE finished")).doesNotThrowAnyException();
     }
 
     @Test
