@@ -206,7 +206,7 @@ public final class Handlers {
             Set<String> names = Set.copyOf(handler.names());
             if (names.isEmpty()) {
                 throw new IllegalArgumentException(
-                        handler.getClass().getName() + " declares no command name; return at least one from names()");
+                        classOf(handler) + " declares no command name; return at least one from names()");
             }
             if (handler instanceof ExternalHandler external) {
                 external.timeout().ifPresent(timeout -> checkTimeout(external, timeout));

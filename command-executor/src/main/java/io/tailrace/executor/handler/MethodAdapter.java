@@ -17,6 +17,9 @@ interface MethodAdapter extends MethodHandler {
 
     /** Names a registered object in a message: by its annotated method, or else by its class. */
     static String describe(Object owner) {
+        if (owner instanceof HandlerWrapper wrapper) {
+            return wrapper.applicationClass().getName();
+        }
         return owner instanceof MethodAdapter adapter
                 ? adapter.target().declared.toString()
                 : owner.getClass().getName();

@@ -13,6 +13,7 @@ import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.HandlerWrapper;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import java.sql.Connection;
 import java.time.Instant;
@@ -65,7 +66,7 @@ class HandlerContext implements CommandContext {
         if (connection == null) {
             throw new IllegalStateException(
                     "%s is external and has no connection; use a plain CommandHandler to write in the command's transaction"
-                            .formatted(handler.getClass().getName()));
+                            .formatted(HandlerWrapper.describe(handler)));
         }
         return connection;
     }

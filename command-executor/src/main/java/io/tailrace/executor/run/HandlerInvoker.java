@@ -8,6 +8,7 @@ import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventPayloadHandler;
+import io.tailrace.executor.handler.HandlerWrapper;
 import io.tailrace.executor.handler.PayloadHandler;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
@@ -83,7 +84,7 @@ public final class HandlerInvoker {
 
     static Result requireResult(Object owner, @Nullable Result result) {
         if (result == null) {
-            throw new IllegalStateException(owner.getClass().getName() + " returned null; it must return a Result");
+            throw new IllegalStateException(HandlerWrapper.describe(owner) + " returned null; it must return a Result");
         }
         return result;
     }

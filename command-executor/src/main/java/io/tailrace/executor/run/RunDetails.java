@@ -10,6 +10,7 @@ import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.HandlerWrapper;
 import io.tailrace.executor.handler.RunInfo;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.run.ChannelHandlers.EventAdapter;
@@ -48,7 +49,14 @@ record RunDetails(
                 row.origin(),
                 row.progress().attempts() + 1,
                 isReplay,
-                handler instanceof EventAdapter adapter ? adapter.handler() : handler);
+                registered(handler));
+    }
+
+    private static Object registered(Object handler) {
+        if (handler instanceof HandlerWrapper wrapper) {
+            return wrapper.wrapped();
+        }
+        return handler instanceof EventAdapter adapter ? adapter.handler() : handler;
     }
 
     /** Predicts a first run from its record. Empty if the record is not the row as it was inserted, or has no handler. */
@@ -95,7 +103,7 @@ record RunDetails(
                 origin,
                 1,
                 false,
-                handler);
+                registered(handler));
     }
 
     private static Optional<String> subscriptionOf(Channel channel) {

@@ -1,13 +1,17 @@
 package io.tailrace.spring;
 
-import io.tailrace.executor.handler.CommandContext;
+import static io.tailrace.spring.ProxiedHandlers.CALL;
+import static io.tailrace.spring.ProxiedHandlers.HANDLE;
+import static io.tailrace.spring.ProxiedHandlers.TYPED;
+
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventPayloadHandler;
-import io.tailrace.executor.handler.ExternalContext;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.HandlerWrapper;
 import io.tailrace.executor.handler.PayloadHandler;
+import io.tailrace.spring.RunContextConfigurations.RestoreUser;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +26,8 @@ import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
@@ -37,7 +43,14 @@ import org.springframework.util.ClassUtils;
 /** Finds the Spring annotations on a handler that cannot hold, because the executor has already begun its transaction. */
 final class HandlerAdvice {
     private static final System.Logger LOG = System.getLogger(HandlerAdvice.class.getName());
-    private static final Method HANDLE = ClassUtils.getMethod(CommandHandler.class, "handle", CommandContext.class);
+
+    /** By name, because their libraries are optional. */
+    private static final List<String> NEED_A_USER = List.of(
+            "org.springframework.security.access.prepost.PreAuthorize",
+            "org.springframework.security.access.prepost.PostAuthorize",
+            "org.springframework.security.access.prepost.PreFilter",
+            "org.springframework.security.access.annotation.Secured",
+            "jakarta.annotation.security.RolesAllowed");
 
     /** A harmful annotation would separate the handler's effect from the row's completion, or fail each run. Spring ignores the others. */
     record Conflict(String problem, boolean harmful) {}
@@ -59,11 +72,17 @@ final class HandlerAdvice {
         Class<?> owner = ClassUtils.getMostSpecificMethod(HANDLE, target).getDeclaringClass();
         Method written = HANDLE;
         if (owner == PayloadHandler.class) {
-            written = ClassUtils.getMethod(owner, "handle", Object.class, CommandContext.class);
+            written = TYPED;
         } else if (owner == ExternalHandler.class) {
-            written = ClassUtils.getMethod(owner, "call", ExternalContext.class);
+            written = CALL;
         }
         Optional<Conflict> conflict = find(written, target, bean instanceof ExternalHandler);
+        if (!written.equals(HANDLE)
+                && AopUtils.isAopProxy(bean)
+                && conflict.filter(Conflict::harmful).isEmpty()) {
+            Optional<Conflict> missingUser = findMissingUser(written, target);
+            conflict = missingUser.isPresent() ? missingUser : conflict;
+        }
         boolean bypassed =
                 !written.equals(HANDLE) && conflict.filter(Conflict::harmful).isPresent();
         if (conflict.isPresent()) {
@@ -72,7 +91,35 @@ final class HandlerAdvice {
                     written,
                     conflict.get().problem() + (bypassed ? ". Until then, none of the method's advice applies" : ""));
         }
-        return bypassed ? bean : ProxiedHandlers.adapt(bean);
+        if (bypassed) {
+            return bean;
+        }
+        CommandHandler adapted = ProxiedHandlers.adapt(bean);
+        for (Method inner : List.of(TYPED, CALL)) {
+            if (!(adapted instanceof HandlerWrapper)
+                    && inner.getDeclaringClass().isInstance(bean)
+                    && ProxiedHandlers.hasAdviceBeyond(bean, inner, HANDLE)) {
+                warn(
+                        target,
+                        inner,
+                        "its advice does not apply, because handle(CommandContext) calls it inside the bean; move the advice to that method");
+            }
+        }
+        return adapted;
+    }
+
+    /** With {@code none}, the application may set the user itself. */
+    private Optional<Conflict> findMissingUser(Method method, Class<?> target) {
+        var annotations = MergedAnnotations.from(
+                AopUtils.getMostSpecificMethod(method, target), MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
+        return NEED_A_USER.stream()
+                .filter(annotations::isPresent)
+                .findFirst()
+                .filter(name -> RestoreUser.of(beans.getBean(Environment.class)) == RestoreUser.METHODS)
+                .map(name -> new Conflict(
+                        "@%s is not checked, because the handler runs without its row's user; set tailrace.restore-user=all"
+                                .formatted(ClassUtils.getShortName(name)),
+                        true));
     }
 
     /** Warns of a bean's conflicts, and returns it. */

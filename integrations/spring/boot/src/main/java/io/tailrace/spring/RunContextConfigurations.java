@@ -92,7 +92,13 @@ final class RunContextConfigurations {
     enum RestoreUser {
         METHODS,
         ALL,
-        NONE
+        NONE;
+
+        static RestoreUser of(Environment environment) {
+            return Binder.get(environment)
+                    .bind("tailrace.restore-user", RestoreUser.class)
+                    .orElseGet(() -> METHODS);
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -100,9 +106,7 @@ final class RunContextConfigurations {
     static class User {
         @Bean
         RunInterceptor tailraceUserRestorer(Environment environment) {
-            return new UserRestorer(Binder.get(environment)
-                    .bind("tailrace.restore-user", RestoreUser.class)
-                    .orElse(RestoreUser.METHODS));
+            return new UserRestorer(RestoreUser.of(environment));
         }
     }
 

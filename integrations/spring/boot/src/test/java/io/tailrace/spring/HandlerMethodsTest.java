@@ -235,17 +235,16 @@ class HandlerMethodsTest {
         return factory.getProxy();
     }
 
-    private static void assertDead(Run run, String error) {
+    static void assertDead(Run run, String error) {
         assertThat(run.reason()).as("%s", run).isPresent();
         assertThat(run.error().orElseThrow()).contains(error);
     }
 
-    private interface Steps {
+    interface Steps {
         void take(TailraceTemplate tailrace, TailraceTesting testing) throws SQLException;
     }
 
-    private static void run(Stack stack, UnaryOperator<ApplicationContextRunner> beans, Steps steps)
-            throws SQLException {
+    static void run(Stack stack, UnaryOperator<ApplicationContextRunner> beans, Steps steps) throws SQLException {
         TailraceTemplateTest.migrate(stack);
         try (Connection connection = stack.connect()) {
             beans.apply(HandlerBeansTest.application(new SingleConnectionDataSource(connection, true)))
