@@ -93,6 +93,25 @@ class RunInterceptorTest {
         }
     }
 
+    @Test
+    void aPoolsErrorWithoutSqlStateUsesNoAttempt(Stack stack) throws Exception {
+        HikariDataSource closed = new HikariDataSource();
+        closed.close();
+        AtomicInteger begins = new AtomicInteger();
+        Transactions manager = pool -> begin(begins.getAndIncrement() == 0 ? closed : pool);
+        try (ExecutorFixture fixture = ExecutorFixture.open(stack)) {
+            fixture.executor(
+                    subscribed(fixture),
+                    new SimpleMeterRegistry(),
+                    handlers().transactions(manager).build());
+
+            UUID id = send(fixture, "work", "");
+            fixture.awaitUntil(() -> !stepsOf(id).isEmpty());
+            assertThat(stepsOf(id).get(0)).isEqualTo("POSTPONED");
+            assertThat(fixture.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aFaultyInterceptorNeitherLosesNorRepeatsARun(boolean managed, Stack stack) throws Exception {

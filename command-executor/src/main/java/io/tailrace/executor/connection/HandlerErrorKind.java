@@ -5,6 +5,7 @@ import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,14 @@ public enum HandlerErrorKind {
     public static final int MAX_CONFLICTS = 3;
 
     private static final String READ_ONLY = "25006";
+
+    private static final List<String> POOL_PACKAGES = List.of(
+            "com.zaxxer.hikari.",
+            "org.apache.tomcat.",
+            "org.apache.commons.dbcp2.",
+            "oracle.ucp.",
+            "io.agroal.",
+            "com.mchange.");
 
     public static HandlerErrorKind of(@Nullable String sqlState) {
         if (sqlState == null) {
@@ -93,8 +102,15 @@ public enum HandlerErrorKind {
                 || findSqlCause(
                                 thrown,
                                 error -> error instanceof SQLTransientException
+                                        || isFromPool(error)
                                         || String.valueOf(error.getSQLState()).matches(READ_ONLY + "|28..."))
                         .isPresent();
+    }
+
+    /** A pool that is exhausted or closed may throw a plain exception without a SQLSTATE. */
+    private static boolean isFromPool(SQLException error) {
+        StackTraceElement[] frames = error.getStackTrace();
+        return frames.length > 0 && POOL_PACKAGES.stream().anyMatch(frames[0].getClassName()::startsWith);
     }
 
     /** Returns whether a disk is full. That may be a single tablespace, which a check on another connection misses. */
