@@ -16,9 +16,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -28,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -98,6 +102,32 @@ class KafkaListenersTest {
         }
     }
 
+    @KafkaListener(topics = "${topic}", groupId = "${topic}.typed", containerFactory = FACTORY)
+    static class Upgraded extends Recording {
+        @TailraceEvent(value = "sales.placed", version = 3)
+        record PlacedV3(String order) {}
+
+        @TailraceEvent("sales.paid")
+        record PaidAsText(String order) {}
+
+        @KafkaHandler
+        void placed(PlacedV3 placed) {
+            seen.add(placed.order());
+        }
+
+        @KafkaHandler
+        void paid(PaidAsText paid) {
+            seen.add(paid.order());
+        }
+    }
+
+    static class Unfinished {
+        @KafkaListener(topics = "${topic}", groupId = "${topic}.async", containerFactory = FACTORY)
+        CompletableFuture<Paid> paid(Paid paid) {
+            return new CompletableFuture<>();
+        }
+    }
+
     static class Plain extends Recording {
         @KafkaListener(topics = "${topic}", groupId = "${topic}.plain", properties = "auto.offset.reset=earliest")
         void any(ConsumerRecord<String, String> record) {
@@ -136,7 +166,7 @@ class KafkaListenersTest {
     @BeforeEach
     void open(Stack stack) {
         topic = stack.createTopic("events.sales", 1);
-        logger.setFilter(line -> log.add(line.getMessage()));
+        logger.setFilter(line -> log.add(new SimpleFormatter().format(line)));
     }
 
     @AfterEach
@@ -163,9 +193,7 @@ class KafkaListenersTest {
             send(producer, order(3), "ce_type=sales.placed", "ce_eventversion=2");
             send(producer, order(4), "ce_type=sales.shipped");
             send(producer, order(4), "ce_type=sales.shipped");
-            send(producer, order(5), "ce_type=sales.placed.v3");
             send(producer, order(5), "ce_type=sales.placed", "ce_eventversion=x");
-            send(producer, "{\"order\": \"secret\"}", "ce_type=sales.paid");
             send(producer, null, "ce_type=sales.paid");
             send(producer, order(6));
             send(producer, order(7), "ce_type=sales.paid");
@@ -176,26 +204,43 @@ class KafkaListenersTest {
                 .withUserConfiguration(Typed.class, Plain.class)
                 .withPropertyValues("spring.kafka.listener.ack-mode=manual")
                 .run(context -> {
-                    awaitCommit(stack, "typed", 13);
+                    awaitCommit(stack, "typed", 11);
                     assertThat(context.getBean(Typed.class).seen)
                             .containsExactly(new Placed(1), new PlacedV2(2), new PlacedV2(3), new Paid(7));
-                    assertThat(log).hasSize(6);
+                    assertThat(log).hasSize(4);
                     assertThat(String.join("\n", log))
                             .containsSubsequence(
                                     "no method for sales.shipped",
-                                    "version = 3",
                                     "ce_eventversion is invalid",
-                                    "offset=9, because its payload cannot be read",
-                                    "no payload",
-                                    "no event name")
-                            .doesNotContain("secret");
+                                    "offset=8, because it has no payload",
+                                    "no event name");
                     await().atMost(PATIENCE)
                             .untilAsserted(() -> assertThat(context.getBean(Plain.class).seen)
-                                    .hasSize(12)
+                                    .hasSize(10)
                                     .startsWith(order(0)));
                     assertThat(context.getBean(KafkaListenerContainerFactory.class))
                             .isSameAs(context.getBean("kafkaListenerContainerFactory"));
                 });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"sales.placed.v3, version = 3", "sales.paid, its payload cannot be read"})
+    void waitsForADeploymentThatReadsTheEvent(String name, String problem, Stack stack) {
+        try (var producer = producer(stack, Map.of())) {
+            send(producer, "{\"order\": \"secret\"}", "ce_type=" + name);
+            send(producer, order(2), "ce_type=sales.paid");
+        }
+        var application = application(stack).withBean(ObjectMapper.class, ObjectMapper::new);
+        var old = new Typed();
+        application
+                .withBean(Typed.class, () -> old)
+                .run(context -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !old.seen.isEmpty()));
+        assertThat(old.seen).isEmpty();
+        assertThat(log).allSatisfy(line -> assertThat(line).contains(problem).doesNotContain("secret"));
+
+        var upgraded = new Upgraded();
+        application.withBean(Upgraded.class, () -> upgraded).run(context -> awaitCommit(stack, "typed", 2));
+        assertThat(upgraded.seen).containsExactly("secret", "2");
     }
 
     @Test
@@ -260,6 +305,7 @@ class KafkaListenersTest {
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining("JSON starter"));
         Map<Class<?>, String> refusals = Map.of(
                 Untyped.class, "Untyped.any would never be called",
+                Unfinished.class, "Unfinished.paid is asynchronous",
                 Uncommitted.class, "needs isolation.level=read_committed",
                 Ambiguous.class, "takes version 1 of sales.placed");
         refusals.forEach((listener, message) -> application(stack)

@@ -50,7 +50,7 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
             return read(record, typeOf(record, name.get()));
         }
         if (!types.takesOthers()) {
-            throw new Unreadable("it has no event name in the header ce_type", null);
+            throw new Incomplete("it has no event name in the header ce_type");
         }
         return record.value() instanceof byte[] payload ? payload : new byte[0];
     }
@@ -68,7 +68,7 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
 
     private Class<?> typeOf(ConsumerRecord<?, ?> record, RowName name) {
         int version = EventHeaders.version(record, name)
-                .orElseThrow(() -> new Unreadable("its header ce_eventversion is invalid", null));
+                .orElseThrow(() -> new Incomplete("its header ce_eventversion is invalid"));
         Class<?> type = types.versionsOf(name.unversioned()).get(version);
         if (type == null) {
             throw new Unreadable(
@@ -90,17 +90,26 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
                     e);
         }
         if (event == null) {
-            throw new Unreadable("it has no payload to read as " + type.getName(), null);
+            throw new Incomplete("it has no payload to read as " + type.getName());
         }
         return event;
     }
 
     /** Spring's error handlers do not retry the superclass. The message contains no payload, but that of the cause may. */
-    static final class Unreadable extends MessageConversionException {
+    static class Unreadable extends MessageConversionException {
         private static final long serialVersionUID = 1;
 
         Unreadable(String problem, @Nullable Throwable cause) {
             super(problem, cause);
+        }
+    }
+
+    /** A record that no change to the listener's types could make readable. */
+    static final class Incomplete extends Unreadable {
+        private static final long serialVersionUID = 1;
+
+        Incomplete(String problem) {
+            super(problem, null);
         }
     }
 }

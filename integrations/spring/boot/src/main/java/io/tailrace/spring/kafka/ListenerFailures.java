@@ -10,7 +10,8 @@ import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
  * Skips a record that can never be read, and retries every other failure without end. Spring's default gives up after
- * ten immediate attempts, so a short outage of the database would lose events.
+ * ten immediate attempts, so a short outage of the database would lose events. An unknown version or a payload that
+ * does not fit its type is retried too, because a deployment can mend it and there is no dead letter to replay.
  */
 final class ListenerFailures {
     private static final Duration FIRST_DELAY = Duration.ofMillis(100);
@@ -27,9 +28,14 @@ final class ListenerFailures {
                 (record, failure) -> log.skipped(record, lastingProblem(failure).orElse("it failed too often")),
                 delays);
         handler.setClassifications(
-                Map.of(EventConverter.Unreadable.class, false, MethodArgumentNotValidException.class, false), true);
+                Map.of(EventConverter.Incomplete.class, false, MethodArgumentNotValidException.class, false), true);
         handler.setRetryListeners((record, failure, attempt) -> {
-            if (lastingProblem(failure).isEmpty()) {
+            if (lastingProblem(failure).isPresent()) {
+                return;
+            }
+            if (failure != null && failure.getCause() instanceof EventConverter.Unreadable unreadable) {
+                log.waiting(record, String.valueOf(unreadable.getMessage()));
+            } else {
                 log.failed(record, failure, attempt);
             }
         });
@@ -42,6 +48,6 @@ final class ListenerFailures {
         if (cause instanceof MethodArgumentNotValidException) {
             return Optional.of("its payload fails validation");
         }
-        return cause instanceof EventConverter.Unreadable ? Optional.ofNullable(cause.getMessage()) : Optional.empty();
+        return cause instanceof EventConverter.Incomplete ? Optional.ofNullable(cause.getMessage()) : Optional.empty();
     }
 }

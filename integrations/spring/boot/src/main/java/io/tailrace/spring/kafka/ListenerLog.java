@@ -39,6 +39,14 @@ final class ListenerLog {
                         .formatted(listener, place(record), problem));
     }
 
+    /** Omits the exception, whose message may quote the payload. */
+    void waiting(ConsumerRecord<?, ?> record, String problem) {
+        LOG.log(
+                Level.ERROR,
+                "%s waits at %s, because %s. Deploy a listener that reads it, or move the group past that offset"
+                        .formatted(listener, place(record), problem));
+    }
+
     void failed(ConsumerRecord<?, ?> record, @Nullable Exception failure, int attempt) {
         LOG.log(
                 Level.WARNING,

@@ -6,7 +6,10 @@ import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.springframework.core.KotlinDetector;
 import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
 
@@ -20,12 +23,14 @@ final class ListenerTypes {
             Method fallback = several.getDefaultMethod();
             takesOthers = fallback != null && eventsOf(fallback).isEmpty();
             for (Method method : several.getMethods()) {
+                requireSynchronous(method);
                 if (!(takesOthers && method.equals(fallback))) {
                     add(method);
                 }
             }
         } else {
             takesOthers = false;
+            requireSynchronous(endpoint.getMethod());
             add(endpoint.getMethod());
         }
     }
@@ -40,8 +45,24 @@ final class ListenerTypes {
         return takesOthers;
     }
 
+    private static void requireSynchronous(Method method) {
+        Class<?> result = method.getReturnType();
+        if (Future.class.isAssignableFrom(result)
+                || CompletionStage.class.isAssignableFrom(result)
+                || result.getName().startsWith("reactor.core.publisher.")
+                || KotlinDetector.isSuspendingFunction(method)) {
+            throw new StartRefused(
+                    labelOf(method) + " is asynchronous, so its events would lose their order and their tenant."
+                            + " Finish the work in the method, and return nothing");
+        }
+    }
+
+    private static String labelOf(Method method) {
+        return method.getDeclaringClass().getName() + "." + method.getName();
+    }
+
     private void add(Method method) {
-        String label = method.getDeclaringClass().getName() + "." + method.getName();
+        String label = labelOf(method);
         List<Class<?>> events = eventsOf(method);
         if (events.isEmpty()) {
             throw new StartRefused(
