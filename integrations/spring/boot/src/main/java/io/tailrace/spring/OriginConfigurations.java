@@ -10,7 +10,6 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -66,24 +65,21 @@ final class OriginConfigurations {
         }
     }
 
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnBean(TenantHolder.class)
-    static class FromTenant {
-        /** Overrides a running handler's tenant, because a job may work for each tenant in turn. */
-        @Bean
-        @Order(4)
-        OriginDecorator tailraceTenantOrigin(TenantHolder holder) {
-            return inner -> () -> {
-                Origin origin = inner.current();
-                return new Origin(
-                        holder.get(),
-                        origin.userId(),
-                        origin.userRoles(),
-                        origin.correlationId(),
-                        origin.causationId(),
-                        origin.traceparent());
-            };
+    /** Overrides a running handler's tenant, because a job may work for each tenant in turn. */
+    static OriginProvider withTenant(OriginProvider inner, @Nullable TenantHolder holder) {
+        if (holder == null) {
+            return inner;
         }
+        return () -> {
+            Origin origin = inner.current();
+            return new Origin(
+                    holder.get(),
+                    origin.userId(),
+                    origin.userRoles(),
+                    origin.correlationId(),
+                    origin.causationId(),
+                    origin.traceparent());
+        };
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -1,16 +1,17 @@
 package io.tailrace.spring;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.MethodHandler;
 import io.tailrace.executor.handler.RunInfo;
 import io.tailrace.executor.handler.RunInterceptor;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -27,11 +28,27 @@ final class RunContextConfigurations {
     private RunContextConfigurations() {}
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnBean(TenantHolder.class)
     static class Tenant {
+        /** A condition would miss the holder of a later auto-configuration. */
         @Bean
-        RunInterceptor tailraceTenantRestorer(TenantHolder holder) {
-            return new TenantRestorer(holder);
+        @Nullable
+        RunInterceptor tailraceTenantRestorer(ObjectProvider<TenantHolder> holders) {
+            TenantHolder holder = holders.getIfAvailable();
+            return holder == null ? null : new TenantRestorer(holder);
+        }
+
+        @Bean
+        SmartInitializingSingleton tailraceTenantRestorerCheck(
+                ObjectProvider<TenantHolder> holders, ObjectProvider<Handlers> handlers) {
+            return () -> holders.ifAvailable(holder -> handlers.ifUnique(Tenant::requireRestorer));
+        }
+
+        private static void requireRestorer(Handlers handlers) {
+            if (handlers.runInterceptors().stream().noneMatch(TenantRestorer.class::isInstance)) {
+                throw new StartRefused(
+                        "The application's Handlers bean ignores the TenantHolder, so handlers would run without"
+                                + " their tenant. Pass each RunInterceptor bean to its builder's aroundRuns");
+            }
         }
     }
 
@@ -56,13 +73,15 @@ final class RunContextConfigurations {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(EntityManagerFactory.class)
-    @ConditionalOnMissingBean(TenantHolder.class)
     static class MissingTenant {
         @Bean
         SmartInitializingSingleton tailraceTenantCheck(
-                ObjectProvider<EntityManagerFactory> factories, ObjectProvider<RunInterceptor> interceptors) {
+                ObjectProvider<TenantHolder> holders,
+                ObjectProvider<EntityManagerFactory> factories,
+                ObjectProvider<RunInterceptor> interceptors) {
             return () -> {
-                if (factories.stream().anyMatch(MissingTenant::resolvesTenants)
+                if (holders.getIfAvailable() == null
+                        && factories.stream().anyMatch(MissingTenant::resolvesTenants)
                         && interceptors.stream().allMatch(MissingTenant::isBuiltIn)) {
                     LOG.log(
                             System.Logger.Level.WARNING,

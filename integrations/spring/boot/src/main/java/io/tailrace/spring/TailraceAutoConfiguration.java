@@ -35,7 +35,6 @@ import org.springframework.transaction.PlatformTransactionManager;
     TransactionEnds.ManagerBeans.class,
     OriginConfigurations.FromSecurity.class,
     OriginConfigurations.FromHandler.class,
-    OriginConfigurations.FromTenant.class,
     OriginConfigurations.FromTracer.class,
     PayloadWriterConfigurations.Jackson3.class,
     PayloadWriterConfigurations.Jackson2.class
@@ -49,12 +48,13 @@ public class TailraceAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    OriginProvider tailraceOrigin(ObjectProvider<OriginConfigurations.OriginDecorator> decorators) {
+    OriginProvider tailraceOrigin(
+            ObjectProvider<OriginConfigurations.OriginDecorator> decorators, ObjectProvider<TenantHolder> tenants) {
         OriginProvider origin = () -> Origin.NONE;
         for (var decorator : decorators.orderedStream().toList()) {
             origin = decorator.decorate(origin);
         }
-        return origin;
+        return OriginConfigurations.withTenant(origin, tenants.getIfAvailable());
     }
 
     @Bean
@@ -62,10 +62,14 @@ public class TailraceAutoConfiguration {
     TailraceClient tailraceClient(
             ObjectProvider<TailraceConfig> config,
             OriginProvider origin,
+            ObjectProvider<TenantHolder> tenants,
             ObjectProvider<Tracing> tracing,
             ConfigurableEnvironment environment,
             ObjectProvider<PayloadWriter> writers) {
-        TailraceClient.Builder client = TailraceClient.builder().origin(origin).tracing(tracing.getIfAvailable());
+        // The application's own provider may not know the tenant.
+        OriginProvider withTenant = OriginConfigurations.withTenant(origin, tenants.getIfAvailable());
+        TailraceClient.Builder client =
+                TailraceClient.builder().origin(withTenant).tracing(tracing.getIfAvailable());
         SpringSettings settings = new SpringSettings(environment);
         TailraceConfig given = config.getIfAvailable(settings::forClient);
         settings.requireKnown();

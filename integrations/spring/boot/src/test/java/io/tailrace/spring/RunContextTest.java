@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.client.Command;
+import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceEvent;
+import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.FastPath;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -27,9 +29,11 @@ import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -48,6 +52,11 @@ import org.springframework.security.core.context.SecurityContextHolder;
 @RealParts
 class RunContextTest {
     private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+    @AfterEach
+    void forgetTenant() {
+        TENANT.remove();
+    }
 
     @ParameterizedTest
     @CsvSource({"methods, nobody, ada [ROLE_CLERK]", "all, ada [ROLE_CLERK], ada [ROLE_CLERK]", "none, nobody, nobody"})
@@ -73,6 +82,37 @@ class RunContextTest {
                     assertThat(SecurityContextHolder.getContext().getAuthentication())
                             .isNull();
                 });
+    }
+
+    @Test
+    void findsTheHolderOfALaterAutoConfiguration(Stack stack) throws Exception {
+        expectTenants(application(stack).withConfiguration(AutoConfigurations.of(LateHolder.class)), stack);
+    }
+
+    @Test
+    void addsTheTenantToTheApplicationsOwnOrigin(Stack stack) throws Exception {
+        expectTenants(
+                application(stack)
+                        .withBean(TenantHolder.class, () -> TenantHolder.of(TENANT))
+                        .withBean(OriginProvider.class, () -> () -> Origin.NONE),
+                stack);
+    }
+
+    private static void expectTenants(ApplicationContextRunner application, Stack stack) {
+        application.run(context -> {
+            dispatch(context, stack, "shop.paid");
+            assertThat(new JdbcTemplate(context.getBean(DataSource.class))
+                            .queryForList("SELECT tenant_id FROM tailrace.internal_command", String.class))
+                    .containsExactlyInAnyOrder("north", "south");
+        });
+    }
+
+    @Test
+    void refusesOwnHandlersThatIgnoreTheHolder(Stack stack) throws Exception {
+        application(stack)
+                .withBean(TenantHolder.class, () -> TenantHolder.of(TENANT))
+                .withBean(Handlers.class, () -> Handlers.builder().build())
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("aroundRuns"));
     }
 
     @Test
@@ -119,6 +159,14 @@ class RunContextTest {
                             .get(0)
                             .error())
                     .isEmpty();
+        }
+    }
+
+    @AutoConfiguration(after = TailraceHandlersAutoConfiguration.class)
+    static class LateHolder {
+        @Bean
+        TenantHolder tenantHolder() {
+            return TenantHolder.of(TENANT);
         }
     }
 
