@@ -13,6 +13,9 @@ import java.util.Map;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.callback.BaseCallback;
+import org.flywaydb.core.api.callback.Callback;
+import org.flywaydb.core.api.callback.Context;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.InitializingBean;
@@ -59,6 +62,47 @@ class BootMigrationTest {
         @Lazy(false)
         InitializingBean writer(TailraceTemplate tailrace, TransactionTemplate transactions) {
             return () -> transactions.executeWithoutResult(status -> tailrace.publish(Event.of("shop.started")));
+        }
+    }
+
+    @EnableAutoConfiguration
+    static class CallbackWithTemplate {
+        @Bean
+        JdbcTransactionManager transactionManager(DataSource dataSource) {
+            return new JdbcTransactionManager(dataSource);
+        }
+
+        @Bean
+        Callback callback(TailraceTemplate unused) {
+            return new BaseCallback() {
+                @Override
+                public void handle(org.flywaydb.core.api.callback.Event event, Context context) {}
+            };
+        }
+    }
+
+    @Test
+    void callbackMayInjectTheTemplateIfAnOperatorMigrates(Stack stack) throws Exception {
+        ClassLoader original = Thread.currentThread().getContextClassLoader();
+        Thread.currentThread().setContextClassLoader(new ClassLoader(original) {
+            @Override
+            protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                if (name.equals(ToolSettings.class.getName())) {
+                    throw new ClassNotFoundException(name);
+                }
+                return super.loadClass(name, resolve);
+            }
+        });
+        try (var context = new Shop(stack)
+                .start(
+                        CallbackWithTemplate.class,
+                        "tailrace.migrate=false",
+                        "spring.flyway.enabled=true",
+                        "spring.flyway.locations=none")) {
+            assertThat(context.getBean(Flyway.class).getConfiguration().getCallbacks())
+                    .contains(context.getBean(Callback.class));
+        } finally {
+            Thread.currentThread().setContextClassLoader(original);
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.Set;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializerDetector;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializationDetector;
+import org.springframework.util.ClassUtils;
 
 /** Places Tailrace's beans in Boot's order of database initialization, which also holds under lazy initialization. */
 final class InitializationOrder {
@@ -33,7 +34,12 @@ final class InitializationOrder {
     static final class Dependents implements DependsOnDatabaseInitializationDetector {
         @Override
         public Set<String> detect(ConfigurableListableBeanFactory beans) {
-            Set<String> names = new HashSet<>(List.of(beans.getBeanNamesForType(TailraceTemplate.class, true, false)));
+            Set<String> names = new HashSet<>();
+            // Only if the start can bring the schema, because a Flyway callback that injects it then forms a cycle.
+            if (beans.containsBeanDefinition(SCHEMA)
+                    || ClassUtils.isPresent("io.tailrace.migrations.ToolSettings", beans.getBeanClassLoader())) {
+                names.addAll(List.of(beans.getBeanNamesForType(TailraceTemplate.class, true, false)));
+            }
             // By name, because its class needs the runtime.
             names.add("tailraceLifecycle");
             names.add(TailraceMigrationAutoConfiguration.CHECK_BEAN);
