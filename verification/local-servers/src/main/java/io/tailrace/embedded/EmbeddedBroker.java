@@ -299,6 +299,11 @@ public final class EmbeddedBroker extends EmbeddedServer {
                 .forEach(name -> all.put(name, all.get(name) + "," + settings.get(name)));
         all.put("inter.broker.listener.name", CLIENT_LISTENER);
         all.put("controller.listener.names", CONTROLLER_LISTENER);
+        if ("controller".equals(settings.get("process.roles"))) {
+            all.put("process.roles", "controller");
+            all.put("listeners", CONTROLLER_LISTENER + "://127.0.0.1:" + controllerPort);
+            all.remove("advertised.listeners");
+        }
         all.put("log.dirs", data.toString());
         return all;
     }

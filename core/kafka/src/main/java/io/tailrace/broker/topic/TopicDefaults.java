@@ -18,6 +18,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.RetriableException;
@@ -119,7 +120,7 @@ public final class TopicDefaults {
             List<Integer> members = Stream.concat(quorum.voters().stream(), quorum.observers().stream())
                     .map(QuorumInfo.ReplicaState::replicaId)
                     .toList();
-            if (members.equals(brokers)) {
+            if (members.equals(brokers) || (quorum.observers().size() == 1 && isSetUpAlone(admin, brokers.get(0)))) {
                 // Kafka also places replicas on registered brokers that are down.
                 NewTopic twoCopies = new NewTopic(config.topicNames().operations() + "-dry-run", 1, (short) 2);
                 AdminCalls.await(admin.createTopics(List.of(twoCopies), new CreateTopicsOptions().validateOnly(true))
@@ -134,6 +135,14 @@ public final class TopicDefaults {
             LOG.debug("The cluster does not tell whether it has further brokers", refused);
             return false;
         }
+    }
+
+    /** Tells a lone broker from the first of a new cluster, whose others have yet to register with the controller. */
+    private static boolean isSetUpAlone(Admin admin, int broker) {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(broker));
+        return AdminCalls.await(admin.describeConfigs(List.of(resource)).all()).values().stream()
+                .map(settings -> settings.get("transaction.state.log.replication.factor"))
+                .anyMatch(copies -> copies != null && "1".equals(copies.value()));
     }
 
     private static TopicsConfig with(TopicsConfig topics, int partitions, int replication, int minInsync) {

@@ -56,6 +56,25 @@ class TopicDefaultsTest {
         }
     }
 
+    @Test
+    @Tag("ci")
+    void fitsOneBrokerWithASeparateControllerUnlessItAwaitsOthers(Stack stack) {
+        for (int copies : List.of(1, 3)) {
+            try (EmbeddedBroker controller = EmbeddedBroker.builder()
+                            .setting("process.roles", "controller")
+                            .withoutMarkerFix()
+                            .start();
+                    EmbeddedBroker broker = EmbeddedBroker.builder()
+                            .joining(controller)
+                            .setting("transaction.state.log.replication.factor", String.valueOf(copies))
+                            .start()) {
+                assertThat(fit(config(stack, broker.bootstrapServers(), Map.of()))
+                                .get(1))
+                        .isEqualTo(copies);
+            }
+        }
+    }
+
     /** Returns partitions, replication and in-sync replicas. */
     private static List<Integer> fit(TailraceConfig config) {
         TopicsConfig topics = await().atMost(Duration.ofMinutes(1))

@@ -12,6 +12,7 @@ import io.tailrace.contract.config.TopicsConfig;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
 final class FittedPart implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(FittedPart.class);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+    private static final AtomicBoolean WARNED_OF_ONE_COPY = new AtomicBoolean();
 
     private final TailraceConfig config;
     private final Function<TailraceConfig, Part> factory;
@@ -106,11 +108,10 @@ final class FittedPart implements Part {
         if (closed || topics.equals(config.topics())) {
             return false;
         }
-        if (topics.replication() != config.topics().replication()) {
+        if (topics.replication() != config.topics().replication() && !WARNED_OF_ONE_COPY.getAndSet(true)) {
             LOG.warn(
-                    "Kafka has a single broker, so the {} keeps one copy of each topic, and the loss of that broker's disk"
-                            + " loses rows. Run three brokers in production, or set topics.replication to 1",
-                    name());
+                    "Kafka has a single broker, so Tailrace keeps one copy of each topic, and the loss of that broker's disk"
+                            + " loses rows. Run three brokers in production, or set topics.replication to 1");
         }
         if (topics.partitions() != config.topics().partitions()) {
             LOG.info("The {} uses the namespace's existing count: topics.partitions={}", name(), topics.partitions());
