@@ -104,6 +104,15 @@ public final class EngineOperations {
         return messages(source.problems());
     }
 
+    /** Whether the database has a problem that needs an operator; false during an outage. */
+    public boolean isSourceUnfit() {
+        try {
+            return source.problems().stream().anyMatch(problem -> !problem.retriable());
+        } catch (SQLException e) {
+            return FailureMessages.needsOperator(e);
+        }
+    }
+
     /**
      * Closes or accepts a gap so that an engine can start again; see {@link GapRecovery}.
      *

@@ -83,7 +83,7 @@ public final class Tailrace implements AutoCloseable {
                     .map(type ->
                             type.create(effective, settings.handlers, meters, settings.clock, () -> engineStuck = true))
                     .toList();
-            parts = new RunningParts(created, RunningParts.stopTimeout(effective)).start();
+            parts = new RunningParts(created, RunningParts.stopTimeout(effective)).startChecked(effective);
         } catch (RuntimeException e) {
             meters.clear();
             throw e;

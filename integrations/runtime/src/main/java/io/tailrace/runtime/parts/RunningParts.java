@@ -5,7 +5,10 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.EngineOperations;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -44,10 +47,25 @@ public final class RunningParts implements AutoCloseable {
      * @throws io.tailrace.contract.StartRefused from the first part that refuses
      */
     public RunningParts start() {
+        List<Part> reversed = new ArrayList<>(parts);
+        Collections.reverse(reversed);
+        return startInOrder(reversed);
+    }
+
+    /**
+     * Like {@link #start}, but an engine that will probably refuse goes first, before the others create their topics.
+     * The verdict stays the engine's, because it may have to record a gap, or start as a standby.
+     */
+    public RunningParts startChecked(TailraceConfig config) {
+        boolean mayRefuse = parts.size() > 1
+                && parts.get(0).name().equals("engine")
+                && config.eachSource().stream().allMatch(each -> new EngineOperations(each).isSourceUnfit());
+        return mayRefuse ? startInOrder(parts) : start();
+    }
+
+    private RunningParts startInOrder(List<Part> ordered) {
         try {
-            for (int i = parts.size() - 1; i >= 0; i--) {
-                parts.get(i).start();
-            }
+            ordered.forEach(Part::start);
             return this;
         } catch (RuntimeException | Error e) {
             close();
