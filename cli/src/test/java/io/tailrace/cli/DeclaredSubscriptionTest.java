@@ -1,10 +1,16 @@
 package io.tailrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.cli.runtime.RunningConsole;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.handler.EventHandler;
@@ -14,6 +20,8 @@ import io.tailrace.operations.Discovery;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.job.ReplayJobs;
+import io.tailrace.operations.upkeep.Rhythm;
+import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.parts.PartType;
@@ -38,6 +46,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Tests an application whose configuration has neither its subscription nor any topic settings. */
 @RealParts
@@ -100,6 +109,7 @@ class DeclaredSubscriptionTest {
                 run("dlq", "replay", "--name=sales.placed", option);
                 WAIT.until(() -> cards.size() == 2);
                 assertThat(cards).containsOnly(4711);
+                assertThat(run("verify", option)).containsPattern("billing +2 ");
                 run("engine", "check", "--config=" + directory.resolve("application.yml"));
             }
             WAIT.until(() -> Discovery.RUNNING.complete(config).subscriptions().isEmpty());
@@ -107,6 +117,71 @@ class DeclaredSubscriptionTest {
             run("subscriptions", "forget", "billing", "--why=retired", option);
             assertThat(Discovery.RECORDED.complete(config).subscriptions()).isEmpty();
         }
+    }
+
+    @Test
+    void upkeepOfAnotherProcessExpiresItsDeadLettersAndWarnsOnceItIsGone(Stack stack) throws Exception {
+        Path file = write(
+                stack,
+                "application",
+                stack.bootstrapServers(),
+                "topics: {partitions: 1}\nredact: {events: {'*': [card]}}\nretention: {done: 0s}");
+        TailraceConfig config = migrate(stack, file);
+        Duration pace = Duration.ofSeconds(2);
+        Clock later = Clock.offset(Clock.systemUTC(), config.retention().dead().plusDays(1));
+        var meters = new SimpleMeterRegistry();
+        var lines = new ListAppender<ILoggingEvent>();
+        lines.list = new CopyOnWriteArrayList<>();
+        lines.start();
+        Logger log = (Logger) LoggerFactory.getLogger(Upkeep.class.getPackageName());
+        log.addAppender(lines);
+        try (Upkeep upkeep =
+                new Upkeep(config, new Rhythm(pace, pace, Duration.ofHours(1), pace, pace), meters, later)) {
+            upkeep.start();
+            WAIT.until(() -> meters.get("tailrace.upkeep.active").gauge().value() == 1);
+            try (Tailrace application =
+                    application(file).parts(PartType.values()).start()) {
+                awaitReady(application);
+                publish(stack, "sales.placed");
+                WAIT.until(() -> meters.find("tailrace.upkeep.expired.letters").tag("x", "billing").counters().stream()
+                        .anyMatch(counter -> counter.count() == 1));
+                lines.list.clear();
+            }
+            WAIT.until(() -> lines.list.stream()
+                    .anyMatch(line -> line.getFormattedMessage().contains("subscriptions forget billing")));
+        } finally {
+            log.detachAppender(lines);
+        }
+    }
+
+    /** Other processes may lack the rights on its topics, and removing it from the file must be enough. */
+    @Test
+    void configuredSubscriptionStaysUnknownToOtherProcesses(Stack stack) throws Exception {
+        Path file = write(
+                stack,
+                "application",
+                stack.bootstrapServers(),
+                "topics: {partitions: 1}\nsubscriptions: {billing: {events: [sales.placed]}}");
+        TailraceConfig config = migrate(stack, file);
+        try (Tailrace application = application(file).start()) {
+            awaitReady(application);
+            assertThat(Discovery.RECORDED
+                            .complete(config.subscribing(List.of()))
+                            .subscriptions())
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void refusedEngineLeavesNoTopicsOfOtherParts(Stack stack) throws Exception {
+        Path file = write(stack, "application", stack.bootstrapServers(), "topics: {partitions: 1}");
+        migrate(stack, file);
+        stack.execute("ALTER DATABASE %s SET wal_sender_timeout = 0".formatted(stack.database()));
+
+        assertThatThrownBy(application(file).parts(PartType.values())::start)
+                .isInstanceOf(StartRefused.class)
+                .hasMessageContaining("wal_sender_timeout");
+        assertThat(stack.topics()).isEmpty();
     }
 
     @Test

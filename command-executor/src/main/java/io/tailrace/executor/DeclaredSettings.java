@@ -22,7 +22,8 @@ public final class DeclaredSettings {
     public static TailraceConfig apply(TailraceConfig config, Handlers handlers) {
         Map<List<String>, Object> declared = new LinkedHashMap<>(handlers.declared());
         for (String name : handlers.events().subscriptions()) {
-            if (!config.subscriptionNames().contains(name) && isIntended(name, config, handlers)) {
+            if (handlers.events().hasMethod(name)
+                    || (!config.subscriptionNames().contains(name) && isIntended(name, config, handlers))) {
                 declared.putIfAbsent(
                         List.of("subscriptions", name, "events"),
                         handlers.events().patterns(name));
@@ -41,8 +42,7 @@ public final class DeclaredSettings {
      */
     private static boolean isIntended(String name, TailraceConfig config, Handlers handlers) {
         List<String> section = List.of("subscriptions", name);
-        return handlers.events().hasMethod(name)
-                || config.stated().omitsEventsOf(name)
+        return config.stated().omitsEventsOf(name)
                 || handlers.declared().keySet().stream()
                         .anyMatch(path -> Collections.indexOfSubList(path, section) == 0)
                 || (config.subscriptions().isEmpty()

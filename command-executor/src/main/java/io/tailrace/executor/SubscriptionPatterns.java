@@ -69,6 +69,7 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
 
     private final SubscriptionConfig subscription;
     private final RecordedSubscriptions recorded;
+    private final boolean isDeclared;
     private boolean isRecorded;
 
     private volatile Role current = Role.READ;
@@ -78,6 +79,7 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
         this.retention = config.retention();
         this.clock = clock;
         this.subscription = subscription;
+        this.isDeclared = config.stated().isDeclared(subscription.name());
         this.recorded = new RecordedSubscriptions(config);
         this.operations =
                 new OperationsTopic(config.kafka(), config.topicNames().operations());
@@ -199,8 +201,14 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
         }
     }
 
+    /** A subscription that was only ever configured concerns only the processes that configure it. */
     private void record() {
-        List<String> dropped = Optional.ofNullable(recorded.read().get(subscription.name())).stream()
+        Optional<SubscriptionConfig> previous =
+                Optional.ofNullable(recorded.read().get(subscription.name()));
+        if (!isDeclared && previous.isEmpty()) {
+            return;
+        }
+        List<String> dropped = previous.stream()
                 .flatMap(before -> before.events().stream())
                 .filter(pattern -> !SubscribedTopics.coversAll(subscription.events(), List.of(pattern)))
                 .toList();

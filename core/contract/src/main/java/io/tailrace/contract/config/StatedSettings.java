@@ -1,10 +1,12 @@
 package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ConfigSection.Value;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,7 @@ public final class StatedSettings {
     /** The values under {@link #DECLARABLE} and {@code topics}, by path. An empty section has an empty map. */
     private final Map<List<String>, Object> values = new LinkedHashMap<>();
 
+    private final Set<List<String>> declaredKeys = new HashSet<>();
     private final boolean wasRead;
     private final Surroundings surroundings;
     private final HandlerSettings asRead;
@@ -33,6 +36,15 @@ public final class StatedSettings {
         this.surroundings = surroundings;
         this.asRead = asRead;
         tree.forEach((name, node) -> collect(List.of(name), node));
+    }
+
+    private StatedSettings(StatedSettings before, Set<List<String>> declared) {
+        this.wasRead = before.wasRead;
+        this.surroundings = before.surroundings;
+        this.asRead = before.asRead;
+        values.putAll(before.values);
+        declaredKeys.addAll(before.declaredKeys);
+        declaredKeys.addAll(declared);
     }
 
     private void collect(List<String> path, @Nullable Object node) {
@@ -54,6 +66,11 @@ public final class StatedSettings {
     /** Whether the configuration names this subscription, but leaves its events to the handlers. */
     public boolean omitsEventsOf(String subscription) {
         return asRead.incomplete().containsKey(List.of("subscriptions", subscription));
+    }
+
+    /** Whether handlers have declared this subscription, so that other processes cannot be expected to configure it. */
+    public boolean isDeclared(String subscription) {
+        return declaredKeys.contains(List.of("subscriptions", subscription, "events"));
     }
 
     List<Problem> incomplete(TailraceConfig config) {
@@ -96,7 +113,8 @@ public final class StatedSettings {
         validateRoutes(config, merged.orElse(current), report);
         List<Problem> problems = report.problems();
         return problems.isEmpty()
-                ? new ConfigReader.Valid(merged.get().applyTo(config))
+                ? new ConfigReader.Valid(
+                        merged.get().applyTo(config).stating(new StatedSettings(this, declared.keySet())))
                 : new ConfigReader.Invalid(problems);
     }
 

@@ -245,7 +245,11 @@ public record TailraceConfig(
         return withSection(changed);
     }
 
-    private TailraceConfig withSection(Record section) {
+    TailraceConfig stating(StatedSettings changed) {
+        return withSection(changed);
+    }
+
+    private TailraceConfig withSection(Object section) {
         Objects.requireNonNull(section, "section");
         return new TailraceConfig(
                 namespace,
@@ -264,7 +268,7 @@ public record TailraceConfig(
                 verify,
                 schedules,
                 limits,
-                stated);
+                section instanceof StatedSettings other ? other : stated);
     }
 
     /** Returns a copy with the given subscriptions. */

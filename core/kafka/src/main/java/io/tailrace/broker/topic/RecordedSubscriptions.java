@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Reads and writes the subscriptions that executors have run, for the processes whose configuration lacks them.
+ * Reads and writes the subscriptions that handlers declare, for the processes whose configuration lacks them.
  * Stateless.
  *
  * <p>The operations topic has {@code subscription/<name>/<source>}. The value is the start position and then one

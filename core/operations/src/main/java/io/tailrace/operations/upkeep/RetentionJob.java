@@ -3,6 +3,7 @@ package io.tailrace.operations.upkeep;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -72,7 +73,24 @@ final class RetentionJob {
             config.subscriptionNames().forEach(subscription -> steps.run(() -> expire(subscription)));
         }
         steps.run(() -> purgeFinishedRows(connection, steps, stop));
+        if (config.redact().scrubs() && !config.redact().events().isEmpty()) {
+            steps.run(this::warnOfKeptSecrets);
+        }
         steps.throwFirstFailure();
+    }
+
+    /** Only an operator knows whether such a subscription was removed, or will return and need the secrets. */
+    private void warnOfKeptSecrets() {
+        for (String name : new RecordedSubscriptions(config).read().keySet()) {
+            if (!config.subscriptionNames().contains(name)) {
+                LOG.warn(
+                        "No executor of subscription {} was found, but secrets of its events still stay in the outbox."
+                                + " If it was removed, run 'tailrace subscriptions forget {}': source={}",
+                        name,
+                        name,
+                        source());
+            }
+        }
     }
 
     private void expireCommands(Connection connection, StopSignal stop) throws SQLException {
