@@ -37,5 +37,10 @@
       <artifactId>test-kit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>embedded</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -51,5 +51,10 @@
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>command-executor</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

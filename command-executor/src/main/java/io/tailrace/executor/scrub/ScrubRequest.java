@@ -75,6 +75,7 @@ record ScrubRequest(
 
     boolean isNeededBy(SubscriptionConfig subscription) {
         return isOfDeliveredEvent()
+                && row.name() != null
                 && RowName.event(row.name())
                         .name()
                         .filter(name ->

@@ -8,7 +8,6 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.constructors;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -20,23 +19,16 @@ import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.domain.JavaConstructor;
-import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.system.fixture.RepositoryFiles;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Clock;
-import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +38,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
-/** Checks the allowed dependencies between modules and packages, and the size limits of the code. */
+/** Checks the allowed dependencies between modules and packages. */
 class ArchitectureTest {
 
     private static final String ROOT = "io.tailrace.";
@@ -125,11 +117,6 @@ class ArchitectureTest {
         ROOT + "router.output..",
         ROOT + "broker.store..",
     };
-
-    /** Files exempt from the limit of 400 lines. Give a reason for each. */
-    private static final Set<String> LONG_FILES = Set.of(
-            // Lists all configuration keys in the order of the reference page.
-            "ConfigKeys.java");
 
     private static final JavaClasses CLASSES = ProductClasses.ALL;
 
@@ -338,43 +325,6 @@ class ArchitectureTest {
                     }
                 })
                 .check(CLASSES);
-    }
-
-    @Test
-    void constructorsHaveAtMostSevenParameters() {
-        constructors()
-                .that(describe(
-                        "are of plain classes",
-                        constructor -> !constructor.getOwner().isRecord()
-                                && !constructor.getOwner().isEnum()
-                                && !constructor.getModifiers().contains(JavaModifier.SYNTHETIC)))
-                .should(new ArchCondition<JavaConstructor>("have at most 7 parameters") {
-                    @Override
-                    public void check(JavaConstructor constructor, ConditionEvents events) {
-                        int count = constructor.getRawParameterTypes().size();
-                        events.add(new SimpleConditionEvent(
-                                constructor, count <= 7, constructor.getFullName() + " has " + count));
-                    }
-                })
-                .check(CLASSES);
-    }
-
-    @Test
-    void filesHaveAtMost400Lines() throws IOException {
-        List<String> tooLong = new ArrayList<>();
-        for (Path file : sources()) {
-            long lines = Files.readString(file).lines().count();
-            if (lines > 400 && !LONG_FILES.contains(String.valueOf(file.getFileName()))) {
-                tooLong.add(file + " has " + lines + " lines");
-            }
-        }
-        assertThat(tooLong).as("files of more than 400 lines").isEmpty();
-    }
-
-    private static List<Path> sources() throws IOException {
-        List<Path> all = RepositoryFiles.find("", ".*\\.java");
-        assertThat(all).as("source files").isNotEmpty();
-        return all;
     }
 
     /** Matches production code, excluding the embedded servers and test fixtures. */

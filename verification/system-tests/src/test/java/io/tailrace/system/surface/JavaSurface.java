@@ -8,7 +8,11 @@ import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.spring.PayloadWriter;
 import io.tailrace.spring.SpringTransactions;
+import io.tailrace.spring.TailraceDataSource;
+import io.tailrace.spring.TailraceDatabase;
 import io.tailrace.spring.TailraceTemplate;
+import io.tailrace.spring.TenantHolder;
+import io.tailrace.spring.dev.TailracePipelineTest;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -55,6 +59,10 @@ final class JavaSurface {
             TailraceTemplate.class,
             PayloadWriter.class,
             SpringTransactions.class,
+            TailraceDataSource.class,
+            TailraceDatabase.class,
+            TailracePipelineTest.class,
+            TenantHolder.class,
             ConsoleServlet.class);
     /** Classes that users name in a command or a configuration file, but do not call. */
     private static final List<String> NAMED = List.of(
@@ -88,6 +96,10 @@ final class JavaSurface {
         }
         for (String name : NAMED) {
             types.lines.add(name + ": " + kind(Class.forName(name)));
+        }
+        // This class cannot be loaded without Flyway.
+        if (JavaSurface.class.getResource("/io/tailrace/migrations/FlywayCallback.class") != null) {
+            types.lines.add("io.tailrace.migrations.FlywayCallback: class");
         }
         return types.lines;
     }

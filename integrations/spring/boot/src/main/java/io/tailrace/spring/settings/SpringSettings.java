@@ -252,7 +252,8 @@ public final class SpringSettings {
         root.put("namespace", "unused");
         root.put("source", Map.of("database", "unused", "user", "unused"));
         root.put("kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
-        Object source = all.containsKey("source") ? all.get("source") : SettingsTree.get(all, List.of("sources", 0));
+        Object source =
+                all.containsKey("source") ? all.get("source") : SettingsTree.get(all, List.<Object>of("sources", 0));
         SettingsTree.put(root, List.of("source", "tables"), SettingsTree.get(source, List.of("tables")));
         SettingsTree.put(root, List.of("outbox"), all.get("outbox"));
         return validate(root);
