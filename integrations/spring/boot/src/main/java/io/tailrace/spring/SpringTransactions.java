@@ -16,6 +16,8 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.ResourceHolderSupport;
+import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
@@ -47,6 +49,33 @@ public final class SpringTransactions implements Transactions {
 
     @Override
     public Transaction begin(DataSource executorPool) {
+        Runnable resume = suspendIdleSession();
+        try {
+            return open(resume);
+        } catch (RuntimeException | Error e) {
+            resume.run();
+            throw e;
+        }
+    }
+
+    /**
+     * Unbinds the {@code EntityManager} that open-in-view has given a caller of the fast path, and returns what binds it
+     * again. Outside a transaction even REQUIRES_NEW would reuse it, with the request's tenant and unsaved changes.
+     */
+    private Runnable suspendIdleSession() {
+        if (manager instanceof ResourceTransactionManager resources) {
+            Object factory = resources.getResourceFactory();
+            if (!(factory instanceof DataSource)
+                    && TransactionSynchronizationManager.getResource(factory) instanceof ResourceHolderSupport session
+                    && !session.isSynchronizedWithTransaction()) {
+                TransactionSynchronizationManager.unbindResource(factory);
+                return () -> TransactionSynchronizationManager.bindResource(factory, session);
+            }
+        }
+        return () -> {};
+    }
+
+    private Transaction open(Runnable resume) {
         TransactionStatus status = manager.getTransaction(
                 new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW));
         try {
@@ -55,7 +84,7 @@ public final class SpringTransactions implements Transactions {
                         "The transaction manager does not use Tailrace's DataSource. "
                                 + "Declare a SpringTransactions bean with a matching pair.");
             }
-            return new OpenTransaction(status, DataSourceUtils.getConnection(dataSource));
+            return new OpenTransaction(status, DataSourceUtils.getConnection(dataSource), resume);
 
         } catch (RuntimeException e) {
             manager.rollback(status);
@@ -66,12 +95,14 @@ public final class SpringTransactions implements Transactions {
     private final class OpenTransaction implements Transaction {
         private final TransactionStatus status;
         private final Connection connection;
+        private Runnable resume;
         private boolean committed;
         private @Nullable CommandContext handled;
 
-        OpenTransaction(TransactionStatus status, Connection connection) {
+        OpenTransaction(TransactionStatus status, Connection connection, Runnable resume) {
             this.status = status;
             this.connection = connection;
+            this.resume = resume;
         }
 
         @Override
@@ -130,6 +161,15 @@ public final class SpringTransactions implements Transactions {
 
         @Override
         public void close() {
+            try {
+                rollBackIfOpen();
+            } finally {
+                resume.run();
+                resume = () -> {};
+            }
+        }
+
+        private void rollBackIfOpen() {
             if (!status.isCompleted()) {
                 try {
                     evictIfDemoted();

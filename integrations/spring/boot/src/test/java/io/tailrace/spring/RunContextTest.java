@@ -40,6 +40,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -47,6 +48,7 @@ import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Handlers run for the tenant and the user of their row, under Hibernate's multi-tenancy by schema. */
 @RealParts
@@ -81,6 +83,32 @@ class RunContextTest {
                     assertThat(TENANT.get()).isNull();
                     assertThat(SecurityContextHolder.getContext().getAuthentication())
                             .isNull();
+                });
+    }
+
+    @Test
+    void fastPathLeavesTheRequestsEntityManagerAlone(Stack stack) throws Exception {
+        application(stack)
+                .withBean(TenantHolder.class, () -> TenantHolder.of(TENANT))
+                .run(context -> {
+                    var factory = context.getBean(EntityManagerFactory.class);
+                    try (var entities = factory.createEntityManager()) {
+                        // This is what open-in-view does for a request.
+                        var request = new EntityManagerHolder(entities);
+                        TransactionSynchronizationManager.bindResource(factory, request);
+                        entities.persist(new Effect(99));
+
+                        dispatch(context, stack, "shop.paid");
+
+                        assertThat(TransactionSynchronizationManager.getResource(factory))
+                                .isSameAs(request);
+                    } finally {
+                        TransactionSynchronizationManager.unbindResourceIfPossible(factory);
+                    }
+                    var jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+                    assertThat(jdbc.queryForList("SELECT id FROM public.effect"))
+                            .isEmpty();
+                    assertThat(jdbc.queryForList("SELECT id FROM north.effect")).hasSize(1);
                 });
     }
 
