@@ -12,6 +12,9 @@ import io.micrometer.tracing.exporter.FinishedSpan;
 import io.micrometer.tracing.exporter.SpanReporter;
 import io.tailrace.client.Command;
 import io.tailrace.client.Event;
+import io.tailrace.client.trace.SpanSpec;
+import io.tailrace.client.trace.Tracing;
+import io.tailrace.client.trace.W3cContext;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -24,7 +27,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -115,7 +117,8 @@ class ObservationTest {
                 .withPropertyValues(
                         "spring.datasource.url=" + stack.jdbcUrl(),
                         "spring.datasource.username=postgres",
-                        "management.observations.enable.tailrace=false")
+                        "management.observations.enable.tailrace.send=false",
+                        "management.observations.enable.tailrace.process=false")
                 .run(context ->
                         assertThat(run(context, "ship", parent)).hasSize(2).allMatch(row -> row.startsWith(parent)));
     }
@@ -135,6 +138,32 @@ class ObservationTest {
                     assertThat(span("send ship").getParentId())
                             .isEqualTo(span("request").getSpanId());
                 });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"opentelemetry, b3, 01", "brave, b3, 01", "opentelemetry, w3c, 03", "brave, w3c, 03"})
+    void continuesAContextThatTheApplicationWouldNotAccept(String library, String accepted, String flags) {
+        var stored = W3cContext.parse("00-%s-%s-%s".formatted(TRACE, PARENT, flags), "vendor=1");
+        application(library)
+                .withPropertyValues("management.tracing.propagation.consume=" + accepted)
+                .run(context -> {
+                    try (var attempt = context.getBean(Tracing.class)
+                            .start(SpanSpec.messaging(SpanSpec.Kind.PROCESS, "ship", stored))) {
+                        assertThat(attempt.context().map(W3cContext::traceId)).contains(TRACE);
+                    }
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"tailrace, http, false", "all, http, false", "tailrace, tailrace.send, true"})
+    void isOffIfAllItsObservationsAre(String disabled, String enabled, boolean isOn) {
+        application("brave")
+                .withPropertyValues(
+                        "management.observations.enable." + disabled + "=false",
+                        "management.observations.enable." + enabled + "=true")
+                .run(context -> assertThat(
+                                context.getBean(Handlers.class).tracing().isPresent())
+                        .isEqualTo(isOn));
     }
 
     @Test
@@ -192,14 +221,15 @@ class ObservationTest {
     }
 
     private FinishedSpan span(String name) {
-        return await(name)
+        await(name)
+                .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(1))
-                .until(
-                        () -> spans.stream()
-                                .filter(span -> span.getName().equals(name))
-                                .findFirst(),
-                        Optional::isPresent)
+                .untilAsserted(() ->
+                        assertThat(spans).extracting(FinishedSpan::getName).contains(name));
+        return spans.stream()
+                .filter(span -> span.getName().equals(name))
+                .findFirst()
                 .orElseThrow();
     }
 

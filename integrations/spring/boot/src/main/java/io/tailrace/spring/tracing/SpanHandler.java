@@ -10,8 +10,10 @@ import io.micrometer.tracing.propagation.Propagator;
 import io.tailrace.client.trace.SpanSpec;
 import io.tailrace.client.trace.W3cContext;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Turns Tailrace's observations into spans. Micrometer's own handlers add no link, and would lose the trace in an
@@ -90,9 +92,21 @@ final class SpanHandler implements TracingObservationHandler<SpanHandler.SpecCon
 
     /** Only a propagator can restore {@code tracestate}. */
     private Span.Builder childOf(W3cContext stored) {
-        return propagator.fields().contains(W3cContext.TRACEPARENT)
-                ? propagator.extract(stored.headers(), Map::get)
-                : tracer.spanBuilder().setParent(idsOf(stored));
+        TraceContext ids = idsOf(stored);
+        // Brave drops tracestate anyway, and rejects the flags 02 and 03, which OpenTelemetry writes.
+        if (ids.getClass().getName().startsWith("io.micrometer.tracing.brave.")) {
+            return tracer.spanBuilder().setParent(ids);
+        }
+        // The propagator's fields do not tell what it reads, because they include what it only writes.
+        Set<String> read = new HashSet<>();
+        Map<String, String> headers = stored.headers();
+        Span.Builder extracted = propagator.extract(headers, (carrier, name) -> {
+            read.add(name);
+            return headers.get(name);
+        });
+        return read.contains(W3cContext.TRACEPARENT)
+                ? extracted
+                : tracer.spanBuilder().setParent(ids);
     }
 
     private TraceContext idsOf(W3cContext stored) {
