@@ -81,6 +81,13 @@
       <groupId>io.tailrace</groupId>
       <artifactId>cdc-engine</artifactId>
       <scope>test</scope>
+      <exclusions>
+        <!-- Has the same classes as spring-aop. -->
+        <exclusion>
+          <groupId>org.glassfish.hk2.external</groupId>
+          <artifactId>aopalliance-repackaged</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>

@@ -132,6 +132,7 @@ class ProxiedHandlersTest {
         assertThat(seen).singleElement().isSameAs(bean);
     }
 
+    @SuppressWarnings("NullAway") // Faulty advice returns null.
     private static CommandHandler answering(CommandHandler target, String method, @Nullable Result answer) {
         var advisor = new NameMatchMethodPointcutAdvisor((MethodInterceptor) call -> answer);
         advisor.setMappedName(method);
