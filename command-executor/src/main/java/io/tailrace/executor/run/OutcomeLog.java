@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +24,9 @@ import org.slf4j.LoggerFactory;
 public final class OutcomeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutcomeLog.class);
+
+    /** Outside {@code io.tailrace}, whose loggers show no payload at any level. A handler's message may quote one. */
+    private static final Logger FAILURES = LoggerFactory.getLogger("tailrace.failures");
 
     /** A refusal that does not recur within this time is over: its row was cancelled, or has moved to another executor. */
     private static final Duration REFUSAL_EXPIRY = Duration.ofMinutes(1);
@@ -106,6 +110,18 @@ public final class OutcomeLog {
                         stamp.waitMillis(),
                         SafeText.of(errorDetails.errorClass()));
             }
+        }
+        if (errorDetails != null
+                && FAILURES.isDebugEnabled()
+                && (decision.outcome() == Outcome.FAILED || decision.outcome() == Outcome.DEAD)) {
+            // Indented, so that no line of a message looks like a log entry.
+            FAILURES.debug(
+                    "The error of rowId={}: {}",
+                    stamp.id(),
+                    RowDecision.formatLastError(errorDetails)
+                            .lines()
+                            .map(SafeText::singleLine)
+                            .collect(Collectors.joining("\n    ")));
         }
     }
 

@@ -81,9 +81,9 @@ public class TailraceAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     TailraceTemplate tailraceTemplate(
-            TailraceClient client, TailraceDatabase database, ObjectProvider<PayloadWriter> writers) {
-        DataSource dataSource = database.dataSource();
-        PlatformTransactionManager manager = database.transactionManager();
+            TailraceClient client, ListableBeanFactory beans, ObjectProvider<PayloadWriter> writers) {
+        DataSource dataSource = DatabaseChoice.dataSource(beans);
+        PlatformTransactionManager manager = new LateTransactionManager(() -> beans.getBean(TailraceDatabase.class));
         PayloadWriter writer = writers.getIfAvailable();
         return writer == null
                 ? new TailraceTemplate(client, dataSource, manager)

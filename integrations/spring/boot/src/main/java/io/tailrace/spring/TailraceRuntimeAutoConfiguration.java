@@ -69,11 +69,13 @@ public class TailraceRuntimeAutoConfiguration {
                         .map(part -> PartType.valueOf(part.name()))
                         .toArray(PartType[]::new));
         registry.ifUnique(builder::meterRegistry);
-        if (!handlers.schedules().isEmpty() && !properties.parts().contains(TailraceProperties.Part.EXECUTOR)) {
+        if (!handlers.schedules().isEmpty()
+                && !properties.parts().isEmpty()
+                && !properties.parts().contains(TailraceProperties.Part.EXECUTOR)) {
             System.getLogger(TailraceRuntimeAutoConfiguration.class.getName())
                     .log(
                             System.Logger.Level.WARNING,
-                            "The Schedule beans have no effect in this process, because tailrace.parts has no executor.");
+                            "@Recurring methods and Schedule beans have no effect in this process, because tailrace.parts has no executor.");
         }
         // The check runs at the start, when Flyway and Liquibase have finished.
         boolean hasExecutor = properties.parts().contains(TailraceProperties.Part.EXECUTOR);

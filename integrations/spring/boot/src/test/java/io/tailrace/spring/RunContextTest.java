@@ -231,7 +231,8 @@ class RunContextTest {
         }
 
         @Bean
-        LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource source) {
+        LocalContainerEntityManagerFactoryBean entityManagerFactory(
+                DataSource source, TailraceTemplate forEntityListeners) {
             var factory = new LocalContainerEntityManagerFactoryBean();
             factory.setDataSource(source);
             factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());

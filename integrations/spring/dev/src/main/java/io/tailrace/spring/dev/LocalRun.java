@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.event.ApplicationPreparedEvent;
+import org.springframework.boot.logging.LogLevel;
+import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.Environment;
@@ -24,6 +26,9 @@ import org.springframework.core.env.MapPropertySource;
 final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
     /** Not below {@code tailrace.}, because it is no setting. */
     static final String PIPELINE_TEST = "io.tailrace.pipeline-test";
+
+    /** The logger of handlers' stack traces. */
+    private static final String FAILURES = "tailrace.failures";
 
     private static final Log LOG = LogFactory.getLog(LocalRun.class);
 
@@ -129,6 +134,9 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
         context.getEnvironment()
                 .getPropertySources()
                 .addFirst(new MapPropertySource("tailraceLocalServers", properties));
+        if (!context.getEnvironment().containsProperty("logging.level." + FAILURES)) {
+            LoggingSystem.get(LocalRun.class.getClassLoader()).setLogLevel(FAILURES, LogLevel.DEBUG);
+        }
         LOG.info("""
                 Tailrace's local servers run. Every user of this machine can reach them without a password.
                   Console     %s
