@@ -2,6 +2,10 @@ package io.tailrace.executor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -40,6 +44,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Tests erasing secrets from finished rows. The test writes the {@code done} records that trigger it. */
 @RealParts
@@ -108,13 +113,21 @@ class ScrubberTest {
         }
     }
 
-    /** The router's error message may quote the row. */
+    /** The error message of the router or of a handler may quote the row. */
     @Test
-    void redactsErrorOfCommandRejectedByRouter(Stack stack) throws Exception {
+    void redactsErrorsOfRouterAndHandler(Stack stack) throws Exception {
         RedactConfig channel =
                 new RedactConfig(Map.of(), Map.of("*", List.of("headers.channel")), RedactConfig.Scrub.NEVER);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        Logger failures = (Logger) LoggerFactory.getLogger("tailrace.failures");
+        failures.setLevel(Level.DEBUG);
+        failures.addAppender(log);
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            shop.executor(shop.config.with(channel), registry);
+            shop.executor(shop.config.with(channel), registry, EffectHandlers.handler("charge", command -> {
+                throw new IllegalStateException("declined on 'web'");
+            }));
             UUID rejected = shop.insert("..", "k");
             shop.sendRejected(rejected, "..", "k", "name-invalid", "cannot take it: channel 'web', page webmail");
             assertThat(shop.awaitStatus(rejected, "DEAD").get("last_error"))
@@ -122,6 +135,15 @@ class ScrubberTest {
             assertThat(shop.repliesTo(rejected, 1).get(0))
                     .containsEntry("tailrace-stage", "decide")
                     .containsEntry("tailrace-error-message", "cannot take it: channel '[redacted]', page webmail");
+
+            shop.sendDue("charge", "other");
+            shop.awaitUntil(() -> log.list.toString().contains("declined"));
+            assertThat(log.list.toString())
+                    .contains("[DEBUG]", "declined on '[redacted]'")
+                    .doesNotContain("'web'");
+        } finally {
+            failures.detachAppender(log);
+            failures.setLevel(null);
         }
     }
 

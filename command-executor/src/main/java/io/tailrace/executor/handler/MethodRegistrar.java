@@ -181,12 +181,13 @@ public final class MethodRegistrar {
             return;
         }
         List<String> section = List.of("limits", limitName(name));
+        // Read first, so that a wrong value leaves no half of a limit.
+        Optional<String> validRate =
+                text(rate).map(given -> SettingValues.rate(given).toString());
+        Optional<String> validCount = count("maxRunning", maxRunning);
         scope.forEach((key, value) -> declare(section, key, Optional.of(value)));
-        declare(
-                section,
-                "rate",
-                text(rate).map(given -> SettingValues.rate(given).toString()));
-        declare(section, "max-running", count("maxRunning", maxRunning));
+        declare(section, "rate", validRate);
+        declare(section, "max-running", validCount);
         declare(section, "per", perTenant ? Optional.of("tenant") : Optional.empty());
     }
 

@@ -2,6 +2,7 @@ package io.tailrace.spring;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.Problem;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.runtime.config.ConfigFile;
@@ -51,11 +52,25 @@ final class ConfigLoader {
                 addDefaults(root);
                 loaded = root;
             });
-            settings.requireKnown();
+            List<String> others = new EarlyCheck(context).problems(builder.config(), settings.hasUnknown());
+            if (settings.hasUnknown() || !others.isEmpty()) {
+                throw settings.refusal(location, List.of(), others);
+            }
             return builder;
         } catch (InvalidConfigException invalid) {
             Problem whole = new Problem("", OptionalInt.empty(), String.valueOf(invalid.getMessage()));
-            throw settings.refusal(location, invalid.problems().isEmpty() ? List.of(whole) : invalid.problems());
+            List<Problem> problems = invalid.problems().isEmpty() ? List.of(whole) : invalid.problems();
+            Map<String, Object> root = loaded;
+            TailraceConfig valid = root == null ? null : EarlyCheck.validPart(root, problems);
+            throw settings.refusal(location, problems, new EarlyCheck(context).problems(valid, true));
+        }
+    }
+
+    /** Runs the {@link EarlyCheck} for an application that builds the configuration itself. */
+    void checkUnlessLoaded() {
+        List<String> problems = loaded == null ? new EarlyCheck(context).problems(null, false) : List.of();
+        if (!problems.isEmpty()) {
+            throw settings.refusal("", List.of(), problems);
         }
     }
 

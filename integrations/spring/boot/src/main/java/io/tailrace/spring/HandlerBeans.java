@@ -8,9 +8,11 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -49,16 +51,14 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         for (String name : names) {
             if (!beans.isSingleton(name)) {
-                problems.add("%s: one object handles all rows; make the bean '%s' a singleton"
-                        .formatted(methodsOfBean(name).get(0), name));
+                problems.add(notSingleton(methodsOfBean(name).get(0), name));
                 continue;
             }
             Object bean = beans.getBean(name);
             if (seen.add(bean)) {
                 for (AnnotatedMethod method : methodsOfBean(name)) {
                     registrar.add(method, bean, () -> invocable(method, bean));
-                    advice.find(method.method(), method.owner(), method.isExternal())
-                            .ifPresent(conflict -> problems.add(method + ": " + conflict.problem()));
+                    conflict(method, advice).ifPresent(problems::add);
                 }
             }
         }
@@ -67,6 +67,38 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
             throw new StartRefused(problems);
         }
         registered = Set.copyOf(names);
+    }
+
+    /** Returns the problems of {@link #addTo} that the classes alone show. The added handlers cannot be called. */
+    List<String> preview(List<BeanClasses.Entry> classes, Handlers.Builder handlers, Environment environment) {
+        MethodRegistrar registrar = new MethodRegistrar(handlers, environment::resolveRequiredPlaceholders);
+        HandlerAdvice advice = new HandlerAdvice(beans, null);
+        List<String> problems = new ArrayList<>();
+        // Two beans with the same method may be one object.
+        Set<List<Object>> seen = new HashSet<>();
+        for (BeanClasses.Entry bean : classes) {
+            for (AnnotatedMethod method : methodsOf(bean.type())) {
+                if (!bean.isSingleton()) {
+                    problems.add(notSingleton(method, bean.name()));
+                    break;
+                }
+                if (seen.add(List.of(method.method(), method.annotation(), method.parameters()))) {
+                    registrar.add(method, bean, method::method);
+                    conflict(method, advice).ifPresent(problems::add);
+                }
+            }
+        }
+        problems.addAll(registrar.problems());
+        return problems;
+    }
+
+    private static String notSingleton(AnnotatedMethod method, String bean) {
+        return "%s: one object handles all rows; make the bean '%s' a singleton".formatted(method, bean);
+    }
+
+    private static Optional<String> conflict(AnnotatedMethod method, HandlerAdvice advice) {
+        return advice.find(method.method(), method.owner(), method.isExternal())
+                .map(conflict -> method + ": " + conflict.problem());
     }
 
     @Override
@@ -115,7 +147,7 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
         return declared == null ? List.of() : methodsOf(declared);
     }
 
-    private List<AnnotatedMethod> methodsOf(Class<?> beanClass) {
+    List<AnnotatedMethod> methodsOf(Class<?> beanClass) {
         return methodsByClass.computeIfAbsent(ClassUtils.getUserClass(beanClass), type -> {
             try {
                 return type.getName().startsWith("org.springframework.") ? List.of() : AnnotatedMethod.of(type);

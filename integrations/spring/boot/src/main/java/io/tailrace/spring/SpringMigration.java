@@ -115,6 +115,10 @@ final class SpringMigration {
 
     private SchemaUpdate newUpdate() {
         TailraceConfig config = context.getBeanProvider(TailraceConfig.class).getIfAvailable();
+        // By name, because its class needs the runtime.
+        if (context.containsBean("tailraceConfigLoader")) {
+            context.getBean(ConfigLoader.class).checkUnlessLoaded();
+        }
         SchemaUpdate update = config == null
                 ? withoutRuntime()
                 : SchemaUpdate.of(config.eachSource().get(0));

@@ -36,6 +36,12 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * in Boot, sections are merged, while a list comes from one property source alone. Immutable.
  */
 public final class SpringSettings {
+    /** The required keys, for a configuration with which nothing connects. */
+    public static final Map<String, Object> DUMMIES = Map.of(
+            "namespace", "unused",
+            "source", Map.of("database", "unused", "user", "unused"),
+            "kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
+
     private static final System.Logger LOG = System.getLogger(SpringSettings.class.getName());
 
     /**
@@ -248,10 +254,7 @@ public final class SpringSettings {
     public TailraceConfig forClient() {
         Map<String, Object> all = new HashMap<>();
         applyTo(all);
-        Map<String, Object> root = new HashMap<>();
-        root.put("namespace", "unused");
-        root.put("source", Map.of("database", "unused", "user", "unused"));
-        root.put("kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
+        Map<String, Object> root = new HashMap<>(DUMMIES);
         Object source =
                 all.containsKey("source") ? all.get("source") : SettingsTree.get(all, List.<Object>of("sources", 0));
         SettingsTree.put(root, List.of("source", "tables"), SettingsTree.get(source, List.of("tables")));
@@ -268,19 +271,31 @@ public final class SpringSettings {
         return config;
     }
 
+    /** Whether a property is no key. */
+    public boolean hasUnknown() {
+        return !unknown.isEmpty();
+    }
+
     /** Throws {@link StartRefused} if a property is no key. */
     public void requireKnown() {
-        if (!unknown.isEmpty()) {
+        if (hasUnknown()) {
             throw refusal("", List.of());
         }
     }
 
     /** Lists the unknown properties and the given problems, each with the place where it was set. */
     public StartRefused refusal(String file, List<Problem> problems) {
+        return refusal(file, problems, List.of());
+    }
+
+    /** Also lists other problems of the application. */
+    public StartRefused refusal(String file, List<Problem> problems, List<String> others) {
         List<String> lines = new ArrayList<>(unknown);
         problems.forEach(problem -> lines.add(describe(file, problem)));
-        return new StartRefused("the settings have %s%n  %s"
+        lines.addAll(others);
+        return new StartRefused("%s %s%n  %s"
                 .formatted(
+                        others.isEmpty() ? "the settings have" : "the application has",
                         lines.size() == 1 ? "1 problem" : lines.size() + " problems",
                         String.join(System.lineSeparator() + "  ", lines)));
     }
