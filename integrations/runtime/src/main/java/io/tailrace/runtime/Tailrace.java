@@ -10,6 +10,7 @@ import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.ExecutorChecks;
@@ -40,7 +41,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -60,7 +60,7 @@ public final class Tailrace implements AutoCloseable {
     private final @Nullable Tracing tracing;
     private final @Nullable ConfigReloader reloader;
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final StopSignal stopped = new StopSignal();
 
     /** Holds this instance's meters, so that they can be removed from the application's registry. */
     private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
@@ -117,7 +117,7 @@ public final class Tailrace implements AutoCloseable {
     /** All other threads are daemons, so that one that is stuck cannot outlast {@link #close}. */
     private void awaitClose() {
         try {
-            stopped.await();
+            stopped.awaitStop();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -175,7 +175,7 @@ public final class Tailrace implements AutoCloseable {
                 reloader.close();
             }
             parts.close();
-            stopped.countDown();
+            stopped.stop();
             // Closing would also close the application's registry.
             meters.clear();
         }

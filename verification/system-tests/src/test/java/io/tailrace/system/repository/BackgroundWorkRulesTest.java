@@ -30,6 +30,9 @@ class BackgroundWorkRulesTest {
             entry("engine.CdcEngine", "its supervisor is no daemon, and may be interrupted only in some calls"),
             entry("engine.debezium.WalStream", "Debezium runs its own loop, and closing it may block"),
             entry("executor.queue.KeyedWorkerPool", "runs the workers, and a timer for single delays"),
+            entry("runtime.Tailrace", "keeps the JVM alive, so its thread is no daemon"),
+            entry("cli.dev.ApplicationStack", "blocks on its input until the application ends"),
+            entry("spring.dev.ServersProcess", "blocks on the output of its child"),
             // Timers and queues
             entry("executor.run.HandlerWatchdog", "schedules the timeout and the lease renewals of each run"),
             entry("executor.run.DatabaseMonitor", "schedules probes only during an outage"),
