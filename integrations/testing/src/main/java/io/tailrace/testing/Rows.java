@@ -48,7 +48,7 @@ final class Rows {
     private static final String OPEN_EVENTS = """
             SELECT o.id, o.event_name AS name, o.event_version, o.ordering_key, d.turn, d.attempts, d.place, %s,
                 coalesce(d.not_before, '-infinity') AS due_at,
-                d.hold IS NOT NULL OR EXISTS (SELECT FROM %s p WHERE p.subscription = ? AND %s) AS paused
+                d.hold IS NOT NULL OR EXISTS (SELECT FROM %s p WHERE p.subscription = ? AND %s) AS is_paused
             FROM %s o LEFT JOIN %s d ON d.subscription = ? AND d.event_id = o.id
             WHERE coalesce(d.status, 'PENDING') = 'PENDING' AND o.id <> ALL (?)
             ORDER BY o.occurred_at, o.id""";
@@ -128,7 +128,7 @@ final class Rows {
                 outbox,
                 inbox);
         ResultMapper<OpenEvent> reader =
-                row -> new OpenEvent(readDue(row, subscription), readVersion(row), row.getBoolean("paused"));
+                row -> new OpenEvent(readDue(row, subscription), readVersion(row), row.getBoolean("is_paused"));
         return list(connection, sql, reader, subscription, subscription, array(connection, ignored));
     }
 

@@ -15,6 +15,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
+@Tag("servers")
 class WebhookInitializerTest {
     /** An application whose bean uses the JVM's HTTP client before the executor starts. */
     public static final class Application {

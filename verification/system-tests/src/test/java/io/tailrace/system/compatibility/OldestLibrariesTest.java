@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the libraries' bytecode against their oldest supported dependencies, which this module's pom lists. */
 @Tag("ci")
+@Tag("servers")
 class OldestLibrariesTest {
 
     private static final Pattern CHECKED = Pattern.compile(

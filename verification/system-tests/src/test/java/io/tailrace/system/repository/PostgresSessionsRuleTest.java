@@ -15,12 +15,12 @@ class PostgresSessionsRuleTest {
             + "|.*\\.SourceConfig\\.(jdbcUrl|password|sslMode|properties)\\(.*"
             + "|com.zaxxer.*\\.(setJdbcUrl|setDataSourceClassName|addDataSourceProperty)\\(.*";
 
-    /** The demo application and the server setup of {@code dev} are exempt: they open no session of a configured source. */
+    /** The demo, the server setup of {@code dev} and the test database are exempt: they open no session of a configured source. */
     @Test
     void onlyThePostgresModuleOpensSessions() {
         noClasses()
                 .that()
-                .haveNameNotMatching("io.tailrace.cli.(demo\\..*|dev.DevConfig)")
+                .haveNameNotMatching("io.tailrace.(cli.demo\\..*|cli.dev.DevConfig|testing.postgres.TestDatabase)")
                 .should()
                 .accessTargetWhere(DescribedPredicate.<JavaAccess<?>>describe(
                         "the target opens a connection or reads credentials",
