@@ -79,8 +79,13 @@ stop_background() {
 
 # Prints the tests that failed in this run. Maven names them before its summary, far from the end of the output.
 report_failed_tests() {
-    find . -name node_modules -prune -o -path '*/surefire-reports/*.txt' ! -name '*-output.txt' -newer "$work/started" \
-        -exec grep -h -A 8 -E '<<< (FAILURE|ERROR)!$' {} + || true
+    local report
+    find . -name node_modules -prune -o -path '*/surefire-reports/*.txt' ! -name '*-output.txt' -newer "$work/started" -print |
+        while read -r report; do
+            grep -A 8 -E '<<< (FAILURE|ERROR)!$' "$report" || continue
+            # A server that ends itself gives its reason only in the log.
+            grep -s -m 3 -A 1 ' ERROR ' "${report%.txt}-output.txt" | cut -c 1-400 || true
+        done || true
 }
 
 # Sets `work` to a temporary directory. On exit, the background commands are stopped, failed tests are named, and the

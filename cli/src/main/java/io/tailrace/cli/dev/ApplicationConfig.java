@@ -49,7 +49,7 @@ final class ApplicationConfig {
         return file;
     }
 
-    private static int ifFree(int port, int otherwise) throws IOException {
+    private static int ifFree(int port, int otherwise) {
         return DevConfig.freePort(port) == port ? port : otherwise;
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.cli.dev;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedStack;
+import io.tailrace.embedded.LocalPorts;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
@@ -100,13 +101,11 @@ public final class DevConfig {
     }
 
     /** Returns the preferred port if it is free, and otherwise any free port. */
-    static int freePort(int preferred) throws IOException {
+    static int freePort(int preferred) {
         try (ServerSocket socket = new ServerSocket(preferred, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         } catch (IOException e) {
-            try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            }
+            return LocalPorts.findFree();
         }
     }
 

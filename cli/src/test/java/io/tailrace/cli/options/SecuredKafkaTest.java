@@ -17,12 +17,12 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.embedded.LocalPorts;
 import io.tailrace.router.OutboxRouter;
 import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,11 +96,8 @@ public class SecuredKafkaTest {
     static void start() throws Exception {
         String known = keyPair("known").toString();
         keyPair("unknown");
-        try (ServerSocket one = new ServerSocket(0);
-                ServerSocket other = new ServerSocket(0)) {
-            tls = "127.0.0.1:" + one.getLocalPort();
-            sasl = "127.0.0.1:" + other.getLocalPort();
-        }
+        tls = "127.0.0.1:" + LocalPorts.findFree();
+        sasl = "127.0.0.1:" + LocalPorts.findFree();
         String listeners = "SSL://" + tls + ",SASL://" + sasl;
         broker = EmbeddedBroker.builder()
                 .setting("listeners", listeners)

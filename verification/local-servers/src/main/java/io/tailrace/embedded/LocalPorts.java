@@ -2,10 +2,14 @@ package io.tailrace.embedded;
 
 import java.io.IOException;
 import java.net.BindException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.util.OptionalInt;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -21,20 +25,36 @@ public final class LocalPorts {
 
     private static final int MAX_ATTEMPTS = 200;
 
-    /** Counts from a random start, so that two calls never return the same port before either is bound. */
+    /** Counts from a random start, so that processes seldom try the same ports. */
     private static final AtomicInteger NEXT =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(MAX_PORT - MIN_PORT));
 
-    /** Returns a currently free port. Another process may bind it first, so callers must be prepared to retry. */
+    /** Kept, because the garbage collector would close them. */
+    private static final Queue<DatagramSocket> RESERVATIONS = new ConcurrentLinkedQueue<>();
+
+    /**
+     * Returns a free port, which this method returns to no other caller on the machine until this JVM ends. So the port
+     * stays free while its server starts or is stopped, unless an unrelated program binds it.
+     */
     public static int findFree() {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             int port = MIN_PORT + NEXT.getAndIncrement() % (MAX_PORT - MIN_PORT);
-            if (isFree(port)) {
+            if (reserve(port) && isFree(port)) {
                 return port;
             }
         }
         throw new EmbeddedStartException("None of %d ports tried between %d and %d on the loopback address is free."
                 .formatted(MAX_ATTEMPTS, MIN_PORT, MAX_PORT));
+    }
+
+    /** Binds the UDP port of the same number as a lock between processes, which the operating system releases at a kill. */
+    static boolean reserve(int port) {
+        try {
+            return RESERVATIONS.add(new DatagramSocket(port, InetAddress.getLoopbackAddress()));
+        } catch (SocketException e) {
+            // Where UDP is unavailable, ports go without a reservation.
+            return !(e instanceof BindException);
+        }
     }
 
     /** Whether a server could bind this port now. A port in TIME_WAIT counts as free. */

@@ -1,5 +1,6 @@
 package io.tailrace.testkit;
 
+import io.tailrace.embedded.LocalPorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -46,7 +47,7 @@ public final class TcpProxy implements AutoCloseable {
 
     private TcpProxy(InetSocketAddress target) throws IOException {
         this.target = target;
-        ServerSocket first = listen(0);
+        ServerSocket first = listen(LocalPorts.findFree());
         this.port = first.getLocalPort();
         synchronized (lock) {
             accept(first);
