@@ -14,13 +14,17 @@ import org.springframework.boot.autoconfigure.AbstractDependsOnBeanFactoryPostPr
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.event.ApplicationStartedEvent;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
  * Installs or upgrades Tailrace's schema at the start if {@code tailrace.migrate} is true. With Flyway or Liquibase, that
@@ -34,10 +38,25 @@ public class TailraceMigrationAutoConfiguration {
 
     static final String CHECK_BEAN = "tailraceSchemaCheck";
 
-    private static final String MIGRATE = "tailrace.migrate";
-
     /** A bean of this type selects {@link SchemaUpdate#withoutSlot}, for the database of a test. */
     public static final class WithoutSlot {}
+
+    /** {@code @ConditionalOnProperty} would take {@code off}, {@code 0} and an empty value for true. */
+    static final class Migrates implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return Binder.get(context.getEnvironment())
+                    .bind("tailrace.migrate", Boolean.class)
+                    .orElseGet(() -> false);
+        }
+    }
+
+    static final class DoesNotMigrate implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return !new Migrates().matches(context, metadata);
+        }
+    }
 
     @Bean
     SpringMigration tailraceMigration(ConfigurableApplicationContext context) {
@@ -46,20 +65,20 @@ public class TailraceMigrationAutoConfiguration {
 
     @Bean(SCHEMA_BEAN)
     @Lazy(false)
-    @ConditionalOnProperty(MIGRATE)
+    @Conditional(Migrates.class)
     InitializingBean tailraceSchema(SpringMigration migration) {
         return migration::runUnlessDone;
     }
 
     /** {@link InitializationOrder} has no effect in an application without Boot's database initialization. */
     @Bean
-    @ConditionalOnProperty(MIGRATE)
+    @Conditional(Migrates.class)
     static AbstractDependsOnBeanFactoryPostProcessor tailraceTemplateAwaitsSchema() {
         return new AbstractDependsOnBeanFactoryPostProcessor(TailraceTemplate.class, SCHEMA_BEAN) {};
     }
 
     @Bean(CHECK_BEAN)
-    @ConditionalOnProperty(name = MIGRATE, havingValue = "false", matchIfMissing = true)
+    @Conditional(DoesNotMigrate.class)
     ApplicationListener<ApplicationStartedEvent> tailraceSchemaCheck(SpringMigration migration) {
         return event -> migration.reportMissingSchema();
     }
@@ -67,7 +86,7 @@ public class TailraceMigrationAutoConfiguration {
     /** Migrating before Flyway has created its history would make it take a shared schema for a used one. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(Callback.class)
-    @ConditionalOnProperty(MIGRATE)
+    @Conditional(Migrates.class)
     static class WithFlyway {
         /** A class would have bridge methods with a type that the Flyway of Boot 3.5 lacks, so Spring could not inspect it. */
         @Bean
@@ -92,7 +111,7 @@ public class TailraceMigrationAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(SpringLiquibase.class)
-    @ConditionalOnProperty(MIGRATE)
+    @Conditional(Migrates.class)
     static class WithLiquibase {
         @Bean
         static BeanPostProcessor tailraceBeforeLiquibase(ObjectProvider<SpringMigration> migration) {

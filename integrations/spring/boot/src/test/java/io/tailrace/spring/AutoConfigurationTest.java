@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -90,6 +92,24 @@ class AutoConfigurationTest {
                     .hasSingleBean(TailraceLifecycle.class)
                     .doesNotHaveBean("tailraceHealthIndicator"));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"false", "off", "no", "0", ""})
+    void migratesNothingIfToldNotTo(String no) {
+        runner.withConfiguration(AutoConfigurations.of(TailraceMigrationAutoConfiguration.class))
+                .withPropertyValues("tailrace.migrate=" + no)
+                .run(context -> assertThat(context)
+                        .doesNotHaveBean(TailraceMigrationAutoConfiguration.SCHEMA_BEAN)
+                        .hasBean(TailraceMigrationAutoConfiguration.CHECK_BEAN));
+    }
+
+    @Test
+    void refusesToGuessWhetherToMigrate() {
+        runner.withConfiguration(AutoConfigurations.of(TailraceMigrationAutoConfiguration.class))
+                .withPropertyValues("tailrace.migrate=never")
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("Invalid boolean value 'never'"));
     }
 
     @Test
