@@ -39,6 +39,7 @@ import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
 import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
 
 /** Finds the Spring annotations on a handler that cannot hold, because the executor has already begun its transaction. */
 final class HandlerAdvice {
@@ -148,7 +149,7 @@ final class HandlerAdvice {
                             "an external handler is called without a transaction; remove propagation MANDATORY", true))
                     : Optional.empty();
         }
-        List<String> settings = harmfulSettings(attribute);
+        List<String> settings = harmfulSettings(attribute, target);
         boolean harmful = !settings.isEmpty();
         settings.addAll(ignoredSettings(attribute));
         return settings.isEmpty()
@@ -160,12 +161,12 @@ final class HandlerAdvice {
                         harmful));
     }
 
-    private List<String> harmfulSettings(TransactionAttribute attribute) {
+    private List<String> harmfulSettings(TransactionAttribute attribute, Class<?> target) {
         List<String> settings = new ArrayList<>();
         Stream.of(Propagation.REQUIRES_NEW, Propagation.NOT_SUPPORTED, Propagation.NEVER)
                 .filter(each -> each.value() == attribute.getPropagationBehavior())
                 .forEach(each -> settings.add("propagation " + each));
-        if (manager != null && !manager.equals(managerOf(attribute))) {
+        if (manager != null && !manager.equals(managerOf(attribute, target))) {
             settings.add("another transaction manager than Tailrace's");
         }
         return settings;
@@ -189,14 +190,25 @@ final class HandlerAdvice {
         return settings;
     }
 
-    private @Nullable TransactionManager managerOf(TransactionAttribute attribute) {
-        String qualifier = attribute.getQualifier();
-        if (qualifier == null || qualifier.isEmpty()) {
-            var configurer =
-                    beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
-            return configurer == null
-                    ? beans.getBeanProvider(TransactionManager.class).getIfUnique()
-                    : configurer.annotationDrivenTransactionManager();
+    /** Chooses as Spring's {@code TransactionAspectSupport} does, for which a qualifier on the class may name a manager. */
+    private @Nullable TransactionManager managerOf(TransactionAttribute attribute, Class<?> target) {
+        if (StringUtils.hasText(attribute.getQualifier())) {
+            return managerNamed(attribute.getQualifier());
+        }
+        TransactionManager ofClass = managerNamed(BeanFactoryAnnotationUtils.getQualifierValue(target));
+        if (ofClass != null) {
+            return ofClass;
+        }
+        var configurer =
+                beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
+        return configurer == null
+                ? beans.getBeanProvider(TransactionManager.class).getIfUnique()
+                : configurer.annotationDrivenTransactionManager();
+    }
+
+    private @Nullable TransactionManager managerNamed(@Nullable String qualifier) {
+        if (qualifier == null || qualifier.isBlank()) {
+            return null;
         }
         try {
             return BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, qualifier);

@@ -15,6 +15,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -93,6 +94,20 @@ class HandlerBeansTest {
     }
 
     @Transactional
+    @Qualifier("other")
+    static class Qualified {
+        @OnCommand(name = "qualified")
+        void qualified() {}
+    }
+
+    @Transactional
+    @Qualifier("no-manager")
+    static class Labelled {
+        @OnCommand(name = "labelled")
+        void labelled() {}
+    }
+
+    @Transactional
     static class BehindInterface implements Runnable {
         @Override
         public void run() {}
@@ -117,7 +132,7 @@ class HandlerBeansTest {
 
     @Test
     void refusesAllThatCannotHoldInOneMessage() {
-        runner.withUserConfiguration(Advised.class, BehindInterface.class)
+        runner.withUserConfiguration(Advised.class, Qualified.class, Labelled.class, BehindInterface.class)
                 .withBean(
                         "other",
                         PlatformTransactionManager.class,
@@ -128,11 +143,12 @@ class HandlerBeansTest {
                         .rootCause()
                         .isInstanceOf(StartRefused.class)
                         .message()
-                        .hasLineCount(10)
+                        .hasLineCount(11)
                         .containsPattern("Advised.reading.*readOnly")
                         .containsPattern("isolated.*SERIALIZABLE or a timeout or noRollbackFor")
                         .containsPattern("apart.*REQUIRES_NEW")
                         .containsPattern("elsewhere.*another transaction manager")
+                        .containsPattern("qualified.*another transaction manager")
                         .containsPattern("later.*@Async")
                         .containsPattern("closed.*remove final")
                         .containsPattern("mandatory.*MANDATORY")
