@@ -44,6 +44,7 @@ import org.springframework.kafka.config.KafkaListenerContainerFactory;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.PlatformTransactionManager;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -127,6 +128,15 @@ class KafkaListenersTest {
             return new CompletableFuture<>();
         }
     }
+
+    static class Detached {
+        @Async
+        @KafkaListener(topics = "${topic}", groupId = "${topic}.async", containerFactory = FACTORY)
+        void paid(Paid paid) {}
+    }
+
+    @Async
+    static class AllDetached extends Typed {}
 
     static class Plain extends Recording {
         @KafkaListener(topics = "${topic}", groupId = "${topic}.plain", properties = "auto.offset.reset=earliest")
@@ -306,6 +316,8 @@ class KafkaListenersTest {
         Map<Class<?>, String> refusals = Map.of(
                 Untyped.class, "Untyped.any would never be called",
                 Unfinished.class, "Unfinished.paid is asynchronous",
+                Detached.class, "Detached.paid is asynchronous",
+                AllDetached.class, "remove @Async",
                 Uncommitted.class, "needs isolation.level=read_committed",
                 Ambiguous.class, "takes version 1 of sales.placed");
         refusals.forEach((listener, message) -> application(stack)

@@ -9,9 +9,13 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.core.KotlinDetector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
+import org.springframework.scheduling.annotation.Async;
 
 /** The event types that one listener's methods take. A record can select no other class. Immutable. */
 final class ListenerTypes {
@@ -19,18 +23,19 @@ final class ListenerTypes {
     private final boolean takesOthers;
 
     ListenerTypes(MethodKafkaListenerEndpoint<?, ?> endpoint) {
+        Class<?> listener = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
         if (endpoint instanceof MultiMethodKafkaListenerEndpoint<?, ?> several) {
             Method fallback = several.getDefaultMethod();
             takesOthers = fallback != null && eventsOf(fallback).isEmpty();
             for (Method method : several.getMethods()) {
-                requireSynchronous(method);
+                requireSynchronous(method, listener);
                 if (!(takesOthers && method.equals(fallback))) {
                     add(method);
                 }
             }
         } else {
             takesOthers = false;
-            requireSynchronous(endpoint.getMethod());
+            requireSynchronous(endpoint.getMethod(), listener);
             add(endpoint.getMethod());
         }
     }
@@ -45,7 +50,12 @@ final class ListenerTypes {
         return takesOthers;
     }
 
-    private static void requireSynchronous(Method method) {
+    private static void requireSynchronous(Method method, Class<?> listener) {
+        if (AnnotatedElementUtils.hasAnnotation(AopUtils.getMostSpecificMethod(method, listener), Async.class)
+                || AnnotatedElementUtils.hasAnnotation(listener, Async.class)) {
+            throw new StartRefused(labelOf(method)
+                    + " is asynchronous, so its events would count as handled before the work is done; remove @Async");
+        }
         Class<?> result = method.getReturnType();
         if (Future.class.isAssignableFrom(result)
                 || CompletionStage.class.isAssignableFrom(result)
