@@ -41,7 +41,6 @@ final class SpringKeys {
                     List.of("methods", "all", "none"),
                     "methods",
                     "Which handlers run with the row's user in Spring Security's context."),
-            key("tracing.enabled", Kind.BOOLEAN, "true", "Whether writes and runs are reported as observations."),
             key(
                     "dev.enabled",
                     Kind.BOOLEAN,

@@ -27,18 +27,35 @@ class SpringSamplesTest {
 
     @Test
     void samplesAreValid() throws IOException {
-        List<Path> pages = new ArrayList<>(List.of(ROOT.resolve("README.md"), ROOT.resolve("examples/README.md")));
-        try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
-            files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
-        }
         int samples = 0;
-        for (Path page : pages) {
+        for (Path page : pages()) {
             for (Matcher sample = SAMPLE.matcher(Files.readString(page)); sample.find(); samples++) {
                 String yaml = sample.group(1);
                 assertThatCode(() -> bind(yaml)).as("sample in %s", page).doesNotThrowAnyException();
             }
         }
         assertThat(samples).isPositive();
+    }
+
+    /** Such a key is accepted and completed whether or not any code reads it. */
+    @Test
+    void manualNamesEveryKeyThatOnlySpringHas() throws IOException {
+        StringBuilder manual = new StringBuilder();
+        for (Path page : pages()) {
+            manual.append(Files.readString(page));
+        }
+        assertThat(SpringKeys.ALL)
+                .map(key -> PropertyNames.PREFIX + key.path())
+                .filteredOn(name -> manual.indexOf(name) < 0)
+                .isEmpty();
+    }
+
+    private static List<Path> pages() throws IOException {
+        List<Path> pages = new ArrayList<>(List.of(ROOT.resolve("README.md"), ROOT.resolve("examples/README.md")));
+        try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
+            files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
+        }
+        return pages;
     }
 
     private static void bind(String yaml) throws IOException {
