@@ -12,9 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.autoconfigure.container.ContainerImageMetadata;
 import org.springframework.core.env.EnumerablePropertySource;
-import org.springframework.util.ClassUtils;
 
 /**
  * Replaces the application's PostgreSQL addresses and logins with those of the test's database. Values are computed on
@@ -128,17 +126,9 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
         return JdbcUrls.startsContainer(source.inlined(URL).orElse(configuredUrl));
     }
 
-    /** Reads a property of the connection details that Boot has made for a container. Boot 4 has moved their type. */
+    /** Reads a property of the connection details that Boot has made for a container. */
     private Optional<String> ofContainer(String property) {
-        ClassLoader loader = beans.getBeanClassLoader();
-        return Stream.of("jdbc.autoconfigure", "autoconfigure.jdbc")
-                .map(part -> "org.springframework.boot." + part + ".JdbcConnectionDetails")
-                .filter(type -> ClassUtils.isPresent(type, loader))
-                .flatMap(type ->
-                        Stream.of(beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false)))
-                .filter(bean -> beans.containsBeanDefinition(bean)
-                        && ContainerImageMetadata.isPresent(beans.getBeanDefinition(bean)))
-                .findFirst()
+        return Containers.detailsBean(beans, "jdbc", "JdbcConnectionDetails")
                 .map(bean -> (String) PropertyAccessorFactory.forBeanPropertyAccess(beans.getBean(bean))
                         .getPropertyValue(property));
     }

@@ -21,7 +21,7 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.test.context.support.TestPropertySourceUtils;
 
-/** Reads the properties of an application and its test as they are without {@link DatabaseProperties}. */
+/** Reads the properties of an application and its test as they are without the starter's replacements. */
 record GivenProperties(ConfigurableEnvironment environment) {
     private static final String INLINED = TestPropertySourceUtils.INLINED_PROPERTIES_PROPERTY_SOURCE_NAME;
 
@@ -113,6 +113,7 @@ record GivenProperties(ConfigurableEnvironment environment) {
     private Stream<PropertySource<?>> sources() {
         return environment.getPropertySources().stream()
                 .filter(source -> !(source instanceof DatabaseProperties)
+                        && !(source instanceof ListenerProperties)
                         && !ConfigurationPropertySources.isAttachedConfigurationPropertySource(source));
     }
 

@@ -77,7 +77,9 @@ record TemporaryDatabase() implements ContextCustomizerFactory, ContextCustomize
         } else {
             LOG.log(
                     System.Logger.Level.INFO,
-                    "Tailrace starts no parts in this test. Handlers run with @TailraceTest and drain(), or with @TailracePipelineTest.");
+                    "Tailrace starts no parts in this test. Handlers run with @TailraceTest and drain(), or with @TailracePipelineTest."
+                            + " Kafka listeners start only if the test brings a broker.");
+            sources.addFirst(new ListenerProperties(given, context.getBeanFactory()));
             forced.put(PARTS, "");
             forced.put("tailrace.outbox.mode", "table");
             registry.registerBeanDefinition(

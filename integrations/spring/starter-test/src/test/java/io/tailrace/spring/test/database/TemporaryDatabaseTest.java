@@ -95,6 +95,17 @@ class TemporaryDatabaseTest {
     }
 
     @Test
+    void startsKafkaListenersOnlyIfTheTestBringsABroker() {
+        try (var without = SpringTests.load(NoBroker.class);
+                var with = SpringTests.load(OwnBroker.class)) {
+            assertThat(without.getEnvironment().getProperty(ListenerProperties.AUTO_STARTUP))
+                    .isEqualTo("false");
+            assertThat(with.getEnvironment().getProperty(ListenerProperties.AUTO_STARTUP))
+                    .isNull();
+        }
+    }
+
+    @Test
     void refusesAnAddressInCode() {
         assertThatThrownBy(() -> SpringTests.load(InCode.class))
                 .rootCause()
@@ -147,6 +158,12 @@ class TemporaryDatabaseTest {
     static class LazySlice extends Base {}
 
     static class WithoutPool {}
+
+    @SpringBootTest(classes = WithoutPool.class)
+    static class NoBroker {}
+
+    @SpringBootTest(classes = WithoutPool.class, properties = "spring.kafka.bootstrap-servers=broker.invalid:9092")
+    static class OwnBroker {}
 
     @SpringBootTest(classes = WithoutPool.class, properties = "spring.datasource.url=jdbc:tc:postgresql:17:///shop")
     static class InlinedContainer {}
