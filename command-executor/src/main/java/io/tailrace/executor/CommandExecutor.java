@@ -237,7 +237,7 @@ public final class CommandExecutor implements Part {
         }
         LOG.info(
                 "Handlers registered in this executor: {}; source={}",
-                handlers.names().isEmpty() ? "none" : String.join(", ", new TreeSet<>(handlers.names())),
+                handlers.names().isEmpty() ? "none for commands" : String.join(", ", new TreeSet<>(handlers.names())),
                 config.source().name());
         if (config.redact().scrubs()) {
             workers.closeOnStop(new SecretScrubber(config, workers.pool(), workers.metrics, clock))
