@@ -1,11 +1,10 @@
 package io.tailrace.benchmarks;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.sun.management.OperatingSystemMXBean;
 import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
 import io.tailrace.benchmarks.harness.BenchmarkOptions;
-import java.lang.management.ManagementFactory;
+import io.tailrace.benchmarks.harness.Checkout;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -99,15 +98,8 @@ abstract class Benchmark implements Callable<Integer> {
         settings.put("heapOfContender", options.heap())
                 .putPOJO("javaOfContender", options.java())
                 .putPOJO("unusual", options.overrides());
-        OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        int cores = system.getAvailableProcessors();
-        long memoryMiB = system.getTotalMemorySize() >> 20;
-        report.json
-                .putObject("machine")
-                .put("cores", cores)
-                .put("memoryMiB", memoryMiB)
-                .put("system", system.getName())
-                .put("architecture", system.getArch());
+        Machine machine = Machine.current();
+        report.json.putPOJO("machine", machine);
         Map<String, String> versions = versions(postgres);
         report.json.putPOJO("versions", versions);
         putResults(report);
@@ -116,14 +108,14 @@ abstract class Benchmark implements Callable<Integer> {
         if (!options.java().isEmpty()) {
             report.line("Extra JVM options: " + options.java());
         }
-        report.line("%d cores, %d MiB, %s %s, shared by contender, broker and database; %s"
-                .formatted(cores, memoryMiB, system.getName(), system.getArch(), versions));
+        report.line(machine.text() + ", shared by contender, broker and database; " + versions);
         return report;
     }
 
     private static Map<String, String> versions(String postgres) {
         ResourceBundle built = ResourceBundle.getBundle("io.tailrace.benchmarks.versions");
         Map<String, String> versions = new LinkedHashMap<>();
+        versions.put("commit", Checkout.commit());
         for (String name : List.of("tailrace", "debezium", "kafka", "pgjdbc")) {
             versions.put(name, built.getString(name));
         }

@@ -1,9 +1,14 @@
 package io.tailrace.benchmarks;
 
+import static java.util.stream.Collectors.joining;
+
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +35,19 @@ final class BenchmarkReport {
         line(format.formatted(Stream.concat(Stream.of(name), cells).toArray()));
     }
 
+    /** Adds a Markdown table whose columns also line up as plain text, and an empty line. */
+    void markdown(List<String> headings, List<List<String>> rows) {
+        int[] widths = headings.stream().mapToInt(String::length).toArray();
+        rows.forEach(row ->
+                Arrays.setAll(widths, i -> Math.max(widths[i], row.get(i).length())));
+        String format =
+                IntStream.of(widths).mapToObj(width -> " %-" + width + "s |").collect(joining("", "|", ""));
+        line(format.formatted(headings.toArray()));
+        line(IntStream.of(widths).mapToObj(width -> "-".repeat(width + 2)).collect(joining("|", "|", "|")));
+        rows.forEach(row -> line(format.formatted(row.toArray())));
+        line("");
+    }
+
     /** Adds a goal, unless its figure was not measured. */
     void atLeast(String name, double bound, @Nullable Double measured) {
         if (measured != null) {
@@ -50,7 +68,8 @@ final class BenchmarkReport {
                 .put("measured", measured)
                 .put("met", met);
         String start = (met ? "met    " : "missed ") + name + (atLeast ? ": at least" : ": at most");
-        line(start + String.format(Locale.ROOT, " %,.0f, measured %,.1f", bound, measured));
+        String format = bound == Math.rint(bound) ? " %,.0f, measured %,.1f" : " %,.1f, measured %,.2f";
+        line(start + String.format(Locale.ROOT, format, bound, measured));
     }
 
     void putGoalsAndRuns(BenchmarkResults results) {

@@ -36,6 +36,16 @@ final class BenchmarkResults {
         return runs.addObject().put("contender", contender.text());
     }
 
+    /** Adds the figures of a run to the subject's samples and to a new entry of {@link #runs}, which it returns. */
+    ObjectNode addRun(String subject, int run, Map<Figure, Double> figures) {
+        ObjectNode entry = runs.addObject().put("subject", subject).put("run", run);
+        new EnumMap<>(figures).forEach((figure, value) -> {
+            add(subject, figure, value);
+            entry.put(figure.key, rounded(value, figure.digits));
+        });
+        return entry;
+    }
+
     void addDrain(Contender contender, int run, ResourceUsage drain) {
         add(contender.text(), Figure.ROWS_PER_SECOND, drain.rowsPerSecond());
         add(contender.text(), Figure.CPU_PER_ROW, drain.cpuMicrosPerRow());
@@ -67,6 +77,11 @@ final class BenchmarkResults {
                 .putPOJO(cpu.key + "ByThread", rounded(measured.cpuMicrosPerRowByThread()))
                 .putPOJO(cpu.key + "ByNeighbour", rounded(measured.cpuMicrosPerRowByNeighbour()))
                 .put(Figure.HEAP.key, rounded(measured.maxHeapMiB(), 1));
+    }
+
+    /** The values of the runs, in their order. */
+    List<Double> values(String subject, Figure figure) {
+        return samples.getOrDefault(subject, Map.of()).getOrDefault(figure, List.of());
     }
 
     Map<Figure, Double> medians(String subject) {

@@ -11,12 +11,15 @@ import picocli.CommandLine.Command;
         name = "run",
         description = "Benchmarks Tailrace against alternatives and upper bounds, on embedded servers.",
         subcommands = {
+            TableBenchmark.class,
             CaptureBenchmark.class,
             RouteBenchmark.class,
             LatencyBenchmark.class,
             CommandsBenchmark.class,
             NoisyBenchmark.class,
             LimitsBenchmark.class,
+            IdleBenchmark.class,
+            ReadyBenchmark.class,
             GrowthBenchmark.class,
             ConsoleBenchmark.class,
             ProfileCommand.class

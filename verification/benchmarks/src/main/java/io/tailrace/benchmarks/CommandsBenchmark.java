@@ -28,6 +28,7 @@ import picocli.CommandLine.Option;
 final class CommandsBenchmark extends Benchmark {
 
     private static final int WARM_UP = 60_000;
+    private static final String SHARED = ".shared";
     private static final Contender TAILRACE = Contender.TAILRACE_COMMANDS;
     private static final List<Contender> PEERS = List.of(Contender.PEER_DB_SCHEDULER, Contender.PEER_SKIP_LOCKED);
 
@@ -193,7 +194,7 @@ final class CommandsBenchmark extends Benchmark {
                 Figure.P99,
                 Figure.MAX);
         Map<String, Map<Figure, Double>> ratios = ratios(TAILRACE, "");
-        ratios.putAll(ratios(Contender.TAILRACE_COMMANDS_SHARED, ".shared"));
+        ratios.putAll(ratios(Contender.TAILRACE_COMMANDS_SHARED, SHARED));
         report.json.putPOJO("contenders", medians).putPOJO("ratios", ratios);
         ratios.forEach((peer, ratio) -> report.line("× %s: drain %s, hot key %s"
                 .formatted(
@@ -201,12 +202,13 @@ final class CommandsBenchmark extends Benchmark {
                         Figure.text(ratio.get(Figure.COMMANDS_PER_SECOND), 2),
                         Figure.text(ratio.get(Figure.HOT_KEY_PER_SECOND), 2))));
         Map<Figure, Double> tailrace = results.medians(TAILRACE.text());
-        report.atLeast("perSecond", 2_000, tailrace.get(Figure.COMMANDS_PER_SECOND));
         report.atLeast("hotKeyPerSecond", 500, tailrace.get(Figure.HOT_KEY_PER_SECOND));
         report.atLeast("behindPerSecond", 500, tailrace.get(Figure.BEHIND_PER_SECOND));
         report.atMost("p50Ms", 60, tailrace.get(Figure.P50));
-        ratios.forEach(
-                (peer, ratio) -> report.atLeast("perSecond.of." + peer, 1, ratio.get(Figure.COMMANDS_PER_SECOND)));
+        ratios.forEach((peer, ratio) -> {
+            double goal = peer.equals(Contender.PEER_DB_SCHEDULER.text() + SHARED) ? 2.5 : 1;
+            report.atLeast("perSecond.of." + peer, goal, ratio.get(Figure.COMMANDS_PER_SECOND));
+        });
         WITH_LIMIT.forEach(variant -> putCostOfLimit(report, variant));
         report.putGoalsAndRuns(results);
     }

@@ -15,6 +15,13 @@ enum Figure {
     CPU_PER_ROW("cpuMicrosPerRow", "CPU µs/row", 1),
     /** Includes the broker and the database. */
     ALL_CPU_PER_ROW("allCpuMicrosPerRow", "total CPU", 1),
+    POSTGRES_CPU_PER_ROW("postgresCpuMicrosPerRow", "PostgreSQL", 1),
+    BROKER_CPU_PER_ROW("brokerCpuMicrosPerRow", "broker", 1),
+    MICROS_PER_ROW("microsPerRow", "µs", 1),
+    WAL_PER_ROW("walBytesPerRow", "WAL bytes", 0),
+    PERCENT_KEPT("percentKept", "% kept", 1),
+    PERCENT_OF_CORE("percentOfCore", "% of a core", 2),
+    CPU_SECONDS("cpuSeconds", "CPU seconds", 1),
     COMMANDS_PER_SECOND("perSecond", "drain/s", 0),
     OUT_OF_ORDER("outOfOrder", "reordered", 0),
     CPU_PER_COMMAND("cpuMicrosPerCommand", "CPU µs", 0),

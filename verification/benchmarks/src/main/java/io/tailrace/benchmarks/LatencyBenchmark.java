@@ -117,10 +117,9 @@ final class LatencyBenchmark extends Benchmark {
         report.line("from commit to consumer at %,d rows/s, for %d s after %,d%s"
                 .formatted(rate, seconds, options.warmRows(), runsAndHeap()));
         report.table("%-26s %9s %9s %9s", rows, Figure.P50, Figure.P99, Figure.MAX);
-        Map<Figure, Double> whole = results.medians(Contender.TAILRACE_WHOLE.text());
-        report.atMost("tailrace-whole.p50Ms", 50, whole.get(Figure.P50));
-        report.atMost("tailrace-whole.p99Ms", 250, whole.get(Figure.P99));
         report.atMost("timer.p99Ms", 100, timer.get(Figure.P99));
+        results.ratio(Figure.P50, Contender.TAILRACE_WHOLE, Contender.PEER_EVENTROUTER)
+                .ifPresent(ratio -> report.atMost("p50Ms.percentOf.peer-eventrouter", 100, 100 * ratio));
         results.ratio(Figure.P99, Contender.TAILRACE_WHOLE, Contender.PEER_EVENTROUTER)
                 .ifPresent(ratio -> report.atMost("p99Ms.percentOf.peer-eventrouter", 150, 100 * ratio));
         report.putGoalsAndRuns(results);

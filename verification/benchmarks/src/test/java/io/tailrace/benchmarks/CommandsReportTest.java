@@ -47,7 +47,7 @@ class CommandsReportTest {
         JsonNode met = goals(2000, 500, 500, 60);
         JsonNode missed = goals(1999, 499, 499, 60.1);
 
-        for (String goal : List.of("perSecond", "hotKeyPerSecond", "behindPerSecond", "p50Ms")) {
+        for (String goal : List.of("hotKeyPerSecond", "behindPerSecond", "p50Ms")) {
             assertThat(met.at("/" + goal + "/met").asBoolean()).as(goal).isTrue();
             assertThat(missed.at("/" + goal + "/met").asBoolean()).as(goal).isFalse();
         }
@@ -55,6 +55,19 @@ class CommandsReportTest {
                 .isTrue();
         assertThat(missed.get("perSecond.of.peer-skip-locked").get("met").asBoolean())
                 .isFalse();
+    }
+
+    @Test
+    void sharedTransactionsHaveAHigherGoal() {
+        String text = report(List.of(
+                        trial(TAILRACE, Trial.DRAIN, 1, 2000, null),
+                        trial(Contender.TAILRACE_COMMANDS_SHARED, Trial.DRAIN, 1, 4900, null),
+                        trial(Contender.PEER_DB_SCHEDULER, Trial.DRAIN, 1, 2000, null)))
+                .text();
+
+        assertThat(text)
+                .contains("met    perSecond.of.peer-db-scheduler: at least 1,")
+                .contains("missed perSecond.of.peer-db-scheduler.shared: at least 2.5, measured 2.45");
     }
 
     @Test

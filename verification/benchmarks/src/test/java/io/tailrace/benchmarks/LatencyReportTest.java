@@ -37,12 +37,14 @@ class LatencyReportTest {
 
     @Test
     void goalBoundsAreInclusive() {
-        JsonNode met = json(List.of(trial(WHOLE, 1, 50.0, 250.0, 900.0), trial(TIMERS, 1, 50.0, 100.0, 900.0)))
+        Consumer<LatencyBenchmark> peer = trial(PEER, 1, 10.0, 20.0, 90.0);
+        JsonNode met = json(List.of(peer, trial(WHOLE, 1, 10.0, 30.0, 900.0), trial(TIMERS, 1, 50.0, 100.0, 900.0)))
                 .get("goals");
-        JsonNode missed = json(List.of(trial(WHOLE, 1, 50.1, 250.1, 900.0), trial(TIMERS, 1, 50.0, 100.1, 900.0)))
+        JsonNode missed = json(List.of(peer, trial(WHOLE, 1, 10.1, 30.2, 900.0), trial(TIMERS, 1, 50.0, 100.1, 900.0)))
                 .get("goals");
 
-        for (String goal : List.of("tailrace-whole.p50Ms", "tailrace-whole.p99Ms", "timer.p99Ms")) {
+        for (String goal :
+                List.of("p50Ms.percentOf.peer-eventrouter", "p99Ms.percentOf.peer-eventrouter", "timer.p99Ms")) {
             assertThat(met.get(goal).get("met").asBoolean()).as(goal).isTrue();
             assertThat(missed.get(goal).get("met").asBoolean()).as(goal).isFalse();
         }

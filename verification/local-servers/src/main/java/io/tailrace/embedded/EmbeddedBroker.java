@@ -140,6 +140,16 @@ public final class EmbeddedBroker extends EmbeddedServer {
             return this;
         }
 
+        /**
+         * Returns to Kafka's defaults, except for what a single node needs, automatic topic creation, and the first
+         * rebalance, which Kafka's own {@code server.properties} does not delay either.
+         */
+        public Builder withKafkaDefaults() {
+            String kept = ".*(replication.factor|min.isr)|auto.create.topics.enable|group.initial.rebalance.delay.ms";
+            settings.keySet().removeIf(name -> !name.equals(RACK) && !name.matches(kept));
+            return this;
+        }
+
         /** Makes this one of three or more nodes, with Kafka's default timeouts and replication of its own topics. */
         public Builder memberOf(Quorum value) {
             this.quorum = value;

@@ -22,6 +22,11 @@ interface ContenderPipeline extends AutoCloseable {
      */
     long delivered();
 
+    /** Counts the rows that the first stage has delivered, if the pipeline has several. Thread-safe. */
+    default long entered() {
+        return delivered();
+    }
+
     /** Stops and releases the slot. */
     @Override
     void close() throws IOException;
@@ -54,7 +59,7 @@ interface ContenderPipeline extends AutoCloseable {
             case TAILRACE_TABLE, TAILRACE_MESSAGE -> tailrace.get().withEngine();
             case TAILRACE_ROUTER -> tailrace.get().withRouter();
             case TAILRACE_ROUTER_UNAUDITED -> tailrace.get().withoutAudit().withRouter();
-            case TAILRACE_WHOLE -> tailrace.get().withEngine().withRouter();
+            case TAILRACE_WHOLE -> tailrace.get().withRouter().withEngineLast();
             case TAILRACE_COMMANDS -> tailrace.get().withEngine().withRouter().withExecutor(false, noise);
             case TAILRACE_COMMANDS_SHARED ->
                 tailrace.get().withEngine().withRouter().withExecutor(true);

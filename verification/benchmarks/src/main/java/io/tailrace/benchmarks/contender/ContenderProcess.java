@@ -17,9 +17,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Main class of the JVM in which one contender is measured. A separate pipeline drains the warm-up database first, so
- * that the measured one starts with compiled code and empty queues. The constants are the lines exchanged with the
- * harness.
+ * Main class of the JVM in which one contender is measured. If the warm-up database has rows, a separate pipeline drains
+ * them first, so that the measured one starts with compiled code and empty queues. The constants are the lines
+ * exchanged with the harness.
  */
 @Command(name = "contender")
 public final class ContenderProcess implements Callable<Integer> {
@@ -27,8 +27,20 @@ public final class ContenderProcess implements Callable<Integer> {
     /** Reports that the warm-up is over and the pipeline processes live rows. */
     public static final String FOLLOWING = "following";
 
-    /** Asks a process in live mode to forget the resources that it has used so far. */
+    /** Asks a process in live mode to report the resources that it has used so far, and to forget them. */
     public static final String RESET = "reset";
+
+    /** Asks a process that drains on request to drain the backlog with a new pipeline. */
+    public static final String DRAIN = "drain";
+
+    /** As {@link #DRAIN}, but the time runs until the harness sends {@link #SEEN}. */
+    public static final String DRAIN_UNTIL_SEEN = "drain until seen";
+
+    /** Says that a consumer has received the last row. */
+    public static final String SEEN = "seen";
+
+    /** Followed by {@link ResourceUsage#json()}: answers {@link #RESET} or a request to drain. */
+    public static final String ANSWER = "answer ";
 
     /** Followed by {@link ResourceUsage#json()}. In live mode it covers the time from {@link #FOLLOWING} or {@link #RESET}. */
     public static final String RESULT = "result ";
@@ -56,6 +68,12 @@ public final class ContenderProcess implements Callable<Integer> {
     @Option(names = "--rows", description = "backlog in the measured database; omit it to process live rows")
     private long rows;
 
+    @Option(names = "--on-request", description = "drains the backlog whenever the harness asks")
+    private boolean onRequest;
+
+    @Option(names = "--upkeep", description = "adds upkeep to Tailrace's parts; nothing may then empty the tables")
+    private boolean upkeep;
+
     @Option(names = "--arrivals", description = "file in which a read-only contender records arrival times")
     private @Nullable Path arrivals;
 
@@ -64,6 +82,8 @@ public final class ContenderProcess implements Callable<Integer> {
 
     @Option(names = "--set", description = "overrides a setting of the contender")
     private Map<String, String> settings = new HashMap<>();
+
+    private final BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
 
     private ContenderProcess() {}
 
@@ -79,14 +99,23 @@ public final class ContenderProcess implements Callable<Integer> {
         Contender selected = Contender.of(contender);
         ServerAddresses servers = new ServerAddresses(postgresPort, kafka);
         HeapMonitor heap = new HeapMonitor();
-        try (ContenderPipeline warm = ContenderPipeline.of(
-                selected, servers, BenchmarkDatabase.WARM_UP, Optional.empty(), Optional.empty(), settings)) {
-            var unused = new DrainMeter(warm, heap, postmaster).run(warmRows);
+        if (warmRows > 0) {
+            try (ContenderPipeline warm = ContenderPipeline.of(
+                    selected, servers, BenchmarkDatabase.WARM_UP, Optional.empty(), Optional.empty(), settings)) {
+                var unused = new DrainMeter(warm, heap, postmaster).run(warmRows);
+            }
+        }
+        if (onRequest) {
+            drainOnRequest(selected, servers, heap);
+            return 0;
         }
         Optional<Noise> noise = Optional.ofNullable(receiverPort).map(Noise::new);
         System.gc();
         try (ContenderPipeline pipeline = ContenderPipeline.of(
                 selected, servers, BenchmarkDatabase.MEASURED, Optional.ofNullable(arrivals), noise, settings)) {
+            if (upkeep && pipeline instanceof TailracePipeline tailrace) {
+                tailrace.addUpkeep();
+            }
             if (rows > 0) {
                 report(RESULT
                         + new DrainMeter(pipeline, heap, postmaster).run(rows).json());
@@ -103,19 +132,44 @@ public final class ContenderProcess implements Callable<Integer> {
         return 0;
     }
 
+    /** Answers only after the pipeline has closed, so that this JVM is idle while another contender has its turn. */
+    private void drainOnRequest(Contender selected, ServerAddresses servers, HeapMonitor heap) throws IOException {
+        for (String line = in.readLine(); DRAIN.equals(line) || DRAIN_UNTIL_SEEN.equals(line); line = in.readLine()) {
+            DrainMeter.End end = line.equals(DRAIN) ? () -> {} : this::awaitSeen;
+            ResourceUsage measured;
+            System.gc();
+            try (ContenderPipeline pipeline = ContenderPipeline.of(
+                    selected, servers, BenchmarkDatabase.MEASURED, Optional.empty(), Optional.empty(), settings)) {
+                measured = new DrainMeter(pipeline, heap, postmaster).run(rows, end);
+            }
+            report(ANSWER + measured.json());
+        }
+    }
+
+    private void awaitSeen() throws IOException {
+        String line = in.readLine();
+        if (!SEEN.equals(line)) {
+            throw new IllegalStateException("expected '" + SEEN + "' from the parent process, read '" + line + "'");
+        }
+    }
+
     private ResourceUsage measureUntilStop(ContenderPipeline pipeline, HeapMonitor heap) throws IOException {
-        BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         while (true) {
             CpuTimes before = CpuTimes.now(postmaster);
             long startNanos = System.nanoTime();
             long delivered = pipeline.delivered();
             heap.reset();
             String line = in.readLine();
-            if (!RESET.equals(line)) {
+            boolean isLast = !RESET.equals(line);
+            if (isLast) {
                 awaitRows(pipeline, line);
-                return new DrainMeter(pipeline, heap, postmaster)
-                        .measureSince(startNanos, before, pipeline.delivered() - delivered, 0);
             }
+            ResourceUsage measured = new DrainMeter(pipeline, heap, postmaster)
+                    .measureSince(startNanos, before, pipeline.delivered() - delivered, 0);
+            if (isLast) {
+                return measured;
+            }
+            report(ANSWER + measured.json());
         }
     }
 

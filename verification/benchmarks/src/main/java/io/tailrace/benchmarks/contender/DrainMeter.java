@@ -1,11 +1,13 @@
 package io.tailrace.benchmarks.contender;
 
+import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 
 /**
- * Measures the time, CPU and heap that a pipeline needs to deliver its backlog. Timing starts at the first delivered
- * rows. That excludes startup, and little has been read ahead by then.
+ * Measures the time, CPU and heap that a pipeline needs to deliver its backlog. Timing starts when the first rows
+ * are in Kafka. That excludes startup, and little has been read ahead by then.
  */
 final class DrainMeter {
 
@@ -24,17 +26,27 @@ final class DrainMeter {
         this.postmaster = postmaster;
     }
 
+    /** A wait that follows the last delivery and counts as part of the drain. */
+    interface End {
+        void await() throws IOException;
+    }
+
     /** Starts the pipeline and returns when it has delivered {@code total} rows. */
-    ResourceUsage run(long total) {
+    ResourceUsage run(long total) throws IOException {
+        return run(total, () -> {});
+    }
+
+    ResourceUsage run(long total, End end) throws IOException {
         long started = System.nanoTime();
         heap.reset();
         pipeline.start();
-        long first = await(1);
+        long first = await(pipeline::entered, 1);
         long fromNanos = System.nanoTime();
         DrainEvent event = new DrainEvent();
         event.begin();
         CpuTimes before = CpuTimes.now(postmaster);
-        long last = first < total ? await(total) : first;
+        long last = await(pipeline::delivered, total);
+        end.await();
         // If everything arrives at once there are no rows to measure, and the harness rejects the run.
         ResourceUsage measured = measureSince(fromNanos, before, last - first, (fromNanos - started) / 1e9);
         event.end();
@@ -63,11 +75,11 @@ final class DrainMeter {
                 after.microsPerRowByServer(before, divisor));
     }
 
-    private long await(long rows) {
+    private long await(LongSupplier count, long rows) {
         long seen = 0;
         long lastProgressNanos = System.nanoTime();
         while (true) {
-            long delivered = pipeline.delivered();
+            long delivered = count.getAsLong();
             if (delivered >= rows) {
                 return delivered;
             }

@@ -8,6 +8,7 @@ import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.Directories;
 import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.embedded.harness.Wait;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.CommandExecutor;
@@ -15,10 +16,12 @@ import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.router.OutboxRouter;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -32,12 +35,17 @@ import org.jspecify.annotations.Nullable;
 /** Runs parts of Tailrace in one JVM for a benchmark, with the default configuration and any overrides. */
 public final class TailracePipeline implements ContenderPipeline {
 
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+
     private final Path stores = Directories.createTemporary("tailrace-benchmark-stores-");
     private final List<Part> parts = new ArrayList<>();
     private final List<SimpleMeterRegistry> registries = new ArrayList<>();
     private final ConfigTree file;
     /** Counts the rows that the last part has finished. */
     private LongSupplier delivered = () -> 0;
+
+    /** Counts the rows of an engine that starts last; null if it does not. */
+    private @Nullable LongSupplier captured;
 
     private volatile boolean halted;
 
@@ -71,6 +79,15 @@ public final class TailracePipeline implements ContenderPipeline {
         return this;
     }
 
+    /** Adds an engine that starts when the other parts are ready, so that it cannot work ahead while they start. */
+    TailracePipeline withEngineLast() {
+        LongSupplier ofLastPart = delivered;
+        withEngine();
+        captured = delivered;
+        delivered = ofLastPart;
+        return this;
+    }
+
     /** The router counts a row up to 200 ms before it is committed. */
     public TailracePipeline withRouter() {
         SimpleMeterRegistry registry = newRegistry();
@@ -101,9 +118,27 @@ public final class TailracePipeline implements ContenderPipeline {
         return this;
     }
 
+    /** Adds upkeep, which runs beside the executor of {@code tailrace run} and of an application. */
+    void addUpkeep() {
+        parts.add(new Upkeep(config(), newRegistry(), Clock.systemUTC()));
+    }
+
     @Override
     public void start() {
-        parts.forEach(Part::start);
+        for (Part part : parts) {
+            part.start();
+            boolean engineWaits = captured != null && !(part instanceof CdcEngine);
+            if (engineWaits
+                    && !Wait.until(START_TIMEOUT, 10, () -> part.health().isReady())) {
+                throw new IllegalStateException("benchmark aborted: the " + part.name() + " is " + part.health());
+            }
+        }
+    }
+
+    @Override
+    public long entered() {
+        long finished = delivered();
+        return captured == null ? finished : captured.getAsLong();
     }
 
     /** A temporary outage does not fail the run. It adds to the measured time. */

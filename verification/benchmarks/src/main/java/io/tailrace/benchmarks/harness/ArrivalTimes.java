@@ -4,15 +4,19 @@ import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.contender.RowNumber;
 import io.tailrace.embedded.harness.BackgroundThreads;
 import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.embedded.harness.Wait;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /** Records when each row first arrived, in microseconds since the epoch. */
 final class ArrivalTimes {
+
+    private static final Duration STALL_TIMEOUT = Duration.ofMinutes(2);
 
     private final AtomicLongArray micros;
     private final AtomicInteger count = new AtomicInteger();
@@ -23,6 +27,20 @@ final class ArrivalTimes {
 
     int count() {
         return count.get();
+    }
+
+    /** Waits until this many rows have arrived. Fails if none arrives for two minutes, or if the check throws. */
+    void await(int rows, Runnable check) {
+        for (int seen = count(); seen < rows; seen = count()) {
+            int before = seen;
+            boolean moved = Wait.until(STALL_TIMEOUT, 10, () -> {
+                check.run();
+                return count() > before;
+            });
+            if (!moved) {
+                throw new IllegalStateException("only %d of %d rows arrived before the timeout".formatted(seen, rows));
+            }
+        }
     }
 
     long micros(int row) {

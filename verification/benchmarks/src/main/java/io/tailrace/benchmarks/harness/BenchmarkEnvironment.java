@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +38,8 @@ public final class BenchmarkEnvironment implements AutoCloseable {
         this.brokerDirectory =
                 options.brokerDirectory().map(parent -> parent.resolve(workDirectory.getFileName() + "-broker"));
         // Remove the files of deleted topics immediately, not during the next measurement.
-        EmbeddedBroker.Builder builder = EmbeddedBroker.builder().setting("log.segment.delete.delay.ms", "0");
+        EmbeddedBroker.Builder builder =
+                EmbeddedBroker.builder().withKafkaDefaults().setting("log.segment.delete.delay.ms", "0");
         brokerDirectory.ifPresent(builder::dataDirectory);
         options.broker().forEach(builder::setting);
         this.broker = builder.start();
@@ -46,6 +48,10 @@ public final class BenchmarkEnvironment implements AutoCloseable {
 
     public BenchmarkTopics topics() {
         return topics;
+    }
+
+    String bootstrapServers() {
+        return broker.bootstrapServers();
     }
 
     /** Returns the server for a contender's kind of outbox, starting it if needed. */
@@ -60,10 +66,18 @@ public final class BenchmarkEnvironment implements AutoCloseable {
         return postgres;
     }
 
-    /** Writes the warm-up rows and the rows to drain on every started server. */
+    /** Writes the warm-up rows and the rows to drain for all contenders. */
     public void fill(int rows, TransactionSize shape) throws SQLException {
-        for (BenchmarkPostgres postgres : servers.values()) {
-            postgres.fill(options.warmRows(), rows, shape);
+        fill(options.contenders(), rows, shape);
+    }
+
+    /** Writes them once on each server of these contenders. */
+    public void fill(List<Contender> contenders, int rows, TransactionSize shape) throws SQLException {
+        Set<OutboxKind> filled = EnumSet.noneOf(OutboxKind.class);
+        for (Contender contender : contenders) {
+            if (filled.add(contender.outbox())) {
+                postgres(contender).fill(options.warmRows(), rows, shape);
+            }
         }
     }
 

@@ -19,7 +19,10 @@ import picocli.CommandLine.Spec;
 /** The command-line options that all benchmarks share. */
 public final class BenchmarkOptions {
 
-    private enum Format {
+    private static final int MIN_WARM_ROWS = 1000;
+
+    /** The values of {@code -o}. */
+    public enum Format {
         TABLE,
         JSON
     }
@@ -97,11 +100,27 @@ public final class BenchmarkOptions {
         }
         warmRows = warmUp == null ? defaultWarmUp : warmUp;
         require(!chosen.isEmpty(), "--contenders must not be empty");
-        requireRange("--warm-up", warmRows, 1000, 10_000_000);
+        requireRange("--warm-up", warmRows, MIN_WARM_ROWS, 10_000_000);
         requireRange("--runs", runs, 1, 100);
         require(
                 brokerDirectory == null || (Files.isDirectory(brokerDirectory) && Files.isWritable(brokerDirectory)),
                 "--broker-directory must be an existing, writable directory");
+    }
+
+    /** Checks these options for a benchmark that chooses its contenders itself, and starts them without a warm-up. */
+    public void resolveCold(List<Contender> fixedContenders) {
+        refuse("--warm-up", "--contenders");
+        resolve(fixedContenders, MIN_WARM_ROWS);
+        warmRows = 0;
+    }
+
+    /** Reports a usage error if the command line has one of these options. */
+    public void refuse(String... names) {
+        for (String name : names) {
+            boolean isGiven =
+                    Objects.requireNonNull(spec).commandLine().getParseResult().hasMatchedOption(name);
+            require(!isGiven, name + " does not apply to " + benchmark());
+        }
     }
 
     /** Reports a usage error unless the condition holds. */

@@ -1,5 +1,6 @@
 package io.tailrace.benchmarks.harness;
 
+import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.RowNumber;
 import io.tailrace.embedded.harness.TopicScan;
 import io.tailrace.embedded.harness.Wait;
@@ -34,9 +35,6 @@ public final class BenchmarkTopics implements AutoCloseable {
         this.admin = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers));
     }
 
-    /** The numbers of distinct rows and of duplicates in a topic. */
-    record TopicCounts(int distinct, int repeated) {}
-
     /** Deletes all consumer groups and all topics except {@code kept}, then creates {@code topics}. */
     public void reset(Set<String> kept, List<String> topics) throws Exception {
         removeGroups();
@@ -51,8 +49,8 @@ public final class BenchmarkTopics implements AutoCloseable {
                 .get();
     }
 
-    /** Counts a topic's committed records, which must be rows 0 to {@code wanted} - 1. */
-    TopicCounts read(String topic, int wanted) {
+    /** Checks that a topic's committed records are rows 0 to {@code wanted} - 1, once each if the contender says so. */
+    void requireRows(Contender contender, String topic, int wanted) {
         BitSet seen = new BitSet(wanted);
         AtomicInteger records = new AtomicInteger();
         try (TopicScan scan = scan(topic)) {
@@ -66,7 +64,11 @@ public final class BenchmarkTopics implements AutoCloseable {
                 records.incrementAndGet();
             });
         }
-        return new TopicCounts(seen.cardinality(), records.get() - seen.cardinality());
+        int repeated = records.get() - seen.cardinality();
+        if (seen.cardinality() != wanted || (contender.isExactlyOnce() && repeated > 0)) {
+            throw new IllegalStateException("%s delivered %d rows of %d, and %d more than once"
+                    .formatted(contender.text(), seen.cardinality(), wanted, repeated));
+        }
     }
 
     TopicScan scan(String topic) {

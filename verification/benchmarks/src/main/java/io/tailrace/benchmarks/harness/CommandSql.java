@@ -12,7 +12,7 @@ final class CommandSql {
 
     private static final String NAME = "'send-reminder'";
 
-    private static final String COMMANDS =
+    static final String COMMANDS =
             BenchmarkDatabase.tables().qualified(BenchmarkDatabase.tables().internalCommand());
 
     /** The tables that are truncated before a trial. */

@@ -29,13 +29,38 @@ public final class ContenderJvm extends JavaProcess {
                 .substring(prefix.length());
     }
 
+    void requireAlive() {
+        if (!isAlive()) {
+            throw failure("ended early");
+        }
+    }
+
+    /** Returns what a contender in live mode has used since the previous call. */
+    ResourceUsage interval() {
+        return ask(ContenderProcess.RESET, () -> {});
+    }
+
+    /** Sends a request, runs a step, and waits for the measurement that answers the request. */
+    ResourceUsage ask(String request, Runnable meanwhile) {
+        int earlier = output().size();
+        send(request);
+        meanwhile.run();
+        String answer = findLine(earlier, "an answer", line -> line.startsWith(ContenderProcess.ANSWER), TIMEOUT)
+                .orElseThrow(() -> failure("did not answer '" + request + "'"));
+        return ResourceUsage.of(answer.substring(ContenderProcess.ANSWER.length()));
+    }
+
     /** Waits for the measurement and for a successful exit. */
     ResourceUsage result() {
         ResourceUsage measured = ResourceUsage.of(await(ContenderProcess.RESULT));
+        awaitSuccess();
+        return measured;
+    }
+
+    void awaitSuccess() {
         int status = awaitExit(EXIT_TIMEOUT);
         if (status != 0) {
             throw failure("exited with code " + status);
         }
-        return measured;
     }
 }

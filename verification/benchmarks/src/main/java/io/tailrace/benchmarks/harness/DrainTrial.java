@@ -28,21 +28,19 @@ public record DrainTrial(BenchmarkEnvironment environment, int rows) {
         try (ContenderJvm jvm = environment.start(contender, Optional.of(recording), arguments)) {
             measured = jvm.result();
         }
+        verify(contender, measured);
+        return measured;
+    }
+
+    /** Checks that a finished drain was long enough to be timed, and counts its rows. */
+    void verify(Contender contender, ResourceUsage measured) {
         if (measured.rows() < rows / 2) {
             throw new IllegalStateException("%s delivered most of the %d rows in its first batch; increase --rows"
                     .formatted(contender.text(), rows));
         }
         Optional<String> topic = contender.topic(BenchmarkDatabase.MEASURED);
         if (topic.isPresent()) {
-            check(contender, environment.topics().read(topic.get(), rows));
-        }
-        return measured;
-    }
-
-    private void check(Contender contender, BenchmarkTopics.TopicCounts delivery) {
-        if (delivery.distinct() != rows || (contender.isExactlyOnce() && delivery.repeated() > 0)) {
-            throw new IllegalStateException("%s delivered %d rows of %d, and %d more than once"
-                    .formatted(contender.text(), delivery.distinct(), rows, delivery.repeated()));
+            environment.topics().requireRows(contender, topic.get(), rows);
         }
     }
 

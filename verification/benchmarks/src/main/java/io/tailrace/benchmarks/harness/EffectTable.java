@@ -18,13 +18,16 @@ record EffectTable(Connection connection) implements AutoCloseable {
         String count = "SELECT count(DISTINCT number)" + range(from, to);
         // Counting takes CPU time from the contender, so the cheap check of the sequence comes first.
         boolean done = Wait.until(
-                Duration.ofSeconds(TIMEOUT_SECONDS),
-                200,
-                () -> number("SELECT last_value FROM effect_seq_seq") >= expected && number(count) >= expected);
+                Duration.ofSeconds(TIMEOUT_SECONDS), 200, () -> begun() >= expected && number(count) >= expected);
         if (!done) {
             throw new IllegalStateException(
                     "only %d of %d commands ran before the timeout".formatted(number(count), expected));
         }
+    }
+
+    /** Counts the effects that handlers have begun to write, without reading the table. At least 1. */
+    long begun() throws SQLException {
+        return number("SELECT last_value FROM effect_seq_seq");
     }
 
     /** Counts the commands that had run at a time, given in microseconds since the epoch. */

@@ -25,7 +25,8 @@ public record LatencyTrial(
     /** From the insert of a command to when it is due. */
     private static final long AHEAD_MICROS = TimeUnit.SECONDS.toMicros(3);
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    /** How much longer than planned a writer may have to run, because it starts before the first row arrives. */
+    private static final Duration SPARE = Duration.ofMinutes(3);
 
     /**
      * Rows of one kind, from their writer to their reader.
@@ -36,9 +37,8 @@ public record LatencyTrial(
     private record RowFlow(PacedWriter writer, ArrivalTimes arrivals, IntToLongFunction since, Optional<String> topic) {
 
         void await(int rows) {
-            if (topic.isPresent() && !Wait.until(TIMEOUT, 10, () -> arrivals.count() >= rows)) {
-                throw new IllegalStateException(
-                        "only %d of %d rows arrived before the timeout".formatted(arrivals.count(), rows));
+            if (topic.isPresent()) {
+                arrivals.await(rows, () -> {});
             }
         }
     }
@@ -114,6 +114,6 @@ public record LatencyTrial(
     }
 
     private int maxRows(int perSecond) {
-        return Math.toIntExact((seconds + leadIn + 2 * TIMEOUT.toSeconds()) * perSecond);
+        return Math.toIntExact((seconds + leadIn + SPARE.toSeconds()) * perSecond);
     }
 }

@@ -20,14 +20,13 @@ public final class RowSql {
             || '"note":"please ring twice, the bell is quiet; leave it with the neighbours otherwise"}'""";
 
     /** Tenant, user, roles, correlation, cause, trace. */
-    private static final String ORIGIN = """
+    static final String ORIGIN = """
             'tenant-' || n % 50, 'user-' || n % 1000, 'clerk,approver', 'checkout-' || lpad(n::text, 10, '0'),
             'request-' || lpad(n::text, 10, '0'), '00-' || md5(n::text) || '-' || left(md5((n + 1)::text), 16) || '-01'""";
 
-    private static final String ORIGIN_COLUMNS =
-            "tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent";
+    static final String ORIGIN_COLUMNS = "tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent";
 
-    private static final String KEY = "'order-' || n % 10000";
+    static final String KEY = "'order-' || n % 10000";
     private static final String NAME = "'sales.order-placed'";
 
     private static final String EVENT_ROUTER_NAME = "outboxevent";
@@ -92,7 +91,7 @@ public final class RowSql {
                 + " + n * " + step + ") * interval '1 microsecond', " + ORIGIN + " FROM " + numbers;
     }
 
-    private static String outboxTable() {
+    static String outboxTable() {
         return BenchmarkDatabase.tables().qualified(BenchmarkDatabase.tables().outbox());
     }
 
