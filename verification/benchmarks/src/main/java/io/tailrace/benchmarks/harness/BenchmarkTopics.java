@@ -47,6 +47,10 @@ public final class BenchmarkTopics implements AutoCloseable {
                         .toList())
                 .all()
                 .get();
+        // The controller answers before the broker knows the topics, and a reader may ask for them at once.
+        if (!Wait.until(TIMEOUT, 50, () -> topicsExcept(Set.of()).containsAll(topics))) {
+            throw new IllegalStateException("timed out creating topics: " + topics);
+        }
     }
 
     /** Checks that a topic's committed records are rows 0 to {@code wanted} - 1, once each if the contender says so. */
