@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -107,6 +106,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
             // After SIGKILL, the broker can register again only when its old session has expired: 9 s by default.
             settings.put("broker.session.timeout.ms", "4000");
             settings.put("broker.heartbeat.interval.ms", "1000");
+            settings.put("initial.broker.registration.timeout.ms", Integer.toString(START_TIMEOUT_SECONDS * 1000));
             // The cleaner's default map takes 128 MB of heap; here logs are small.
             settings.put("log.cleaner.threads", "1");
             settings.put("log.cleaner.dedupe.buffer.size", "4194304");
@@ -214,11 +214,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
             server = startWithoutExit(new KafkaConfig(configuration(), false));
         } catch (RuntimeException e) {
             throw new EmbeddedStartException(
-                    "Kafka did not start on port " + port + " in " + data + ": " + rootMessage(e)
-                            + (e.getCause() instanceof TimeoutException
-                                    ? ". The machine may be overloaded; try again when it is less busy."
-                                    : ". If another process uses this directory, stop it or choose another directory."),
-                    e);
+                    "Kafka did not start on port " + port + " in " + data + ": " + BrokerAdvice.explain(e), e);
         }
         LOG.info("Kafka started on port {}, data in {}", port, data);
     }
@@ -349,13 +345,5 @@ public final class EmbeddedBroker extends EmbeddedServer {
             meta.load(reader);
         }
         return meta.getProperty("cluster.id");
-    }
-
-    private static String rootMessage(Throwable error) {
-        String message = error.toString();
-        for (Throwable cause = error; cause != null; cause = cause.getCause()) {
-            message = Objects.requireNonNullElse(cause.getMessage(), message);
-        }
-        return message;
     }
 }
