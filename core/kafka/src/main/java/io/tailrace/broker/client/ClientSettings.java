@@ -57,6 +57,17 @@ public final class ClientSettings {
         return common(kafka);
     }
 
+    /**
+     * Turns off the metrics of a client that lives for one look-up, unless the user has set them up. Nobody could read
+     * them, and a start makes dozens of such clients.
+     */
+    public static KafkaConfig withoutMetrics(KafkaConfig kafka) {
+        Map<String, String> properties = new HashMap<>(kafka.properties());
+        properties.putIfAbsent(AdminClientConfig.METRIC_REPORTER_CLASSES_CONFIG, "");
+        properties.putIfAbsent(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, "false");
+        return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles(), kafka.markerBugWarning());
+    }
+
     /** Shortens Kafka's timeouts, so that an outage does not delay a report by minutes. The user's limit for calls wins. */
     public static KafkaConfig withShortTimeouts(KafkaConfig kafka, Duration callTimeout) {
         Map<String, String> properties = new HashMap<>(kafka.properties());

@@ -37,7 +37,7 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
     /** Returns the current entries whose keys start with the prefix. The returned keys omit the prefix. */
     public Map<String, String> read(String prefix) {
         Map<String, String> values = new HashMap<>();
-        try (TopicScanner scan = TopicScanner.uncommitted(kafka)) {
+        try (TopicScanner scan = TopicScanner.uncommitted(ClientSettings.withoutMetrics(kafka))) {
             List<TopicPartition> partitions = scan.partitions(name);
             scan.read(scan.beginningOffsets(partitions), scan.endOffsets(partitions), READ_TIMEOUT, record -> {
                 String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
@@ -57,7 +57,8 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
         if (values.isEmpty()) {
             return;
         }
-        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
+        try (KafkaProducer<byte[], byte[]> producer =
+                KafkaClients.producer(ClientSettings.producer(ClientSettings.withoutMetrics(kafka)))) {
             values.entrySet().stream()
                     .map(each -> producer.send(new ProducerRecord<>(
                             name,
