@@ -10,6 +10,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.topic.PipelineTopics;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.client.Command;
 import io.tailrace.client.OrderingKey;
 import io.tailrace.client.TailraceCommand;
@@ -42,6 +46,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -158,6 +163,28 @@ class EmbeddingTest {
         assertThatThrownBy(() -> Tailrace.builder(properties))
                 .isInstanceOf(InvalidConfigException.class)
                 .hasMessageContaining("workers");
+    }
+
+    @Test
+    void aRefusedExecutorKeepsTheOtherPartsFromCreatingTopics(Stack stack, @TempDir Path state) {
+        Tailrace.Builder builder = Tailrace.builder(properties(stack, state))
+                .parts(PartType.values())
+                .migrate();
+        TailraceConfig config = builder.config();
+        TopicSpec tooShort = new TopicSpec(
+                config.topicNames().retry("commands"),
+                config.topics().partitions(),
+                1,
+                1,
+                TopicSpec.Cleanup.DELETE,
+                60_000,
+                config.topics().maxCarriedBytes());
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            new TopicProvisioner(admin, config.kafka().bootstrapServers(), true).ensure(List.of(tooShort));
+        }
+        new PipelineTopics(config).createMissing();
+        assertThatThrownBy(builder::start).isInstanceOf(StartRefused.class).hasMessageContaining("retention.ms");
+        assertThat(stack.topics()).containsExactly(tooShort.name());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.tailrace.runtime.parts;
 
+import io.tailrace.broker.topic.PipelineTopics;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
@@ -9,19 +10,21 @@ import io.tailrace.engine.EngineOperations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts and stops the engine, router and executor of this process. They start in reverse pipeline order, so that each
- * consumer is up before its producer, and close in pipeline order. Thread-safe.
+ * Starts and stops the engine, router and executor of this process. They close in pipeline order. Thread-safe.
  */
 public final class RunningParts implements AutoCloseable {
 
@@ -42,7 +45,7 @@ public final class RunningParts implements AutoCloseable {
     }
 
     /**
-     * Starts all parts, or closes them all if one fails to start.
+     * Starts all parts in reverse pipeline order, or closes them all if one fails to start.
      *
      * @throws io.tailrace.contract.StartRefused from the first part that refuses
      */
@@ -53,14 +56,66 @@ public final class RunningParts implements AutoCloseable {
     }
 
     /**
-     * Like {@link #start}, but an engine that will probably refuse goes first, before the others create their topics.
+     * Like {@link #start()}, but starts the parts together if all topics exist. Otherwise they take turns, so that no
+     * part creates topics after another has refused.
+     */
+    public RunningParts start(TailraceConfig config) {
+        return parts.size() > 1 && new PipelineTopics(config).allExist() ? startTogether() : start();
+    }
+
+    /**
+     * Like {@link #start(TailraceConfig)}, but an engine that will probably refuse goes first, before the others create their topics.
      * The verdict stays the engine's, because it may have to record a gap, or start as a standby.
      */
     public RunningParts startChecked(TailraceConfig config) {
         boolean mayRefuse = parts.size() > 1
                 && parts.get(0).name().equals("engine")
                 && config.eachSource().stream().allMatch(each -> new EngineOperations(each).isSourceUnfit());
-        return mayRefuse ? startInOrder(parts) : start();
+        return mayRefuse ? startInOrder(parts) : start(config);
+    }
+
+    /** Waits for all starts before it closes any part. Of several refusals, it throws the one that {@link #start()} would. */
+    RunningParts startTogether() {
+        Map<Part, Throwable> failures = Collections.synchronizedMap(new IdentityHashMap<>());
+        awaitAll(parts.stream()
+                .map(part -> Daemons.start("tailrace-start-" + part.name(), () -> {
+                    try {
+                        part.start();
+                    } catch (RuntimeException | Error e) {
+                        failures.put(part, e);
+                    }
+                }))
+                .toList());
+        if (failures.isEmpty()) {
+            return this;
+        }
+        close();
+        Throwable failure = parts.stream()
+                .flatMap(part -> Stream.ofNullable(failures.get(part)))
+                .reduce((earlier, later) -> later)
+                .orElseThrow();
+        if (failure instanceof Error error) {
+            throw error;
+        }
+        throw (RuntimeException) failure;
+    }
+
+    /** Passes an interrupt on, because it ends a part's wait for its servers. */
+    private static void awaitAll(List<Thread> threads) {
+        boolean interrupted = false;
+        for (Thread thread : threads) {
+            while (thread.isAlive()) {
+                try {
+                    thread.join();
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                    threads.forEach(Thread::interrupt);
+                }
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private RunningParts startInOrder(List<Part> ordered) {

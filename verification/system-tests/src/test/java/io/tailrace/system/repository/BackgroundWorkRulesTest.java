@@ -52,7 +52,7 @@ class BackgroundWorkRulesTest {
             entry("connect.CaptureTask", "Connect polls only after the task's start has returned"),
             entry("engine.StandbyCheck", "the lease may become free while a check blocks"),
             entry("operations.OperatorLog", "limits the time of a write"),
-            entry("runtime.parts.RunningParts", "limits the time of the shutdown"),
+            entry("runtime.parts.RunningParts", "starts the parts together, and limits the time of the shutdown"),
             // Work that ends by itself
             entry("router.OutboxRouter", "completes a start that found Kafka unreachable"),
             entry("operations.replay.job.ReplayJobs", "runs each job to its end"),
