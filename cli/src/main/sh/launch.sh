@@ -165,7 +165,25 @@ build_archive() {
     rm -f "$$.list" "$$.jsa"
 }
 
-# Prepares class data sharing for the given command line, and sets archive, class_list and outdated where they apply.
+# Marks the lists of successful runs for the archive. Fails if there is no new one.
+adopt_lists() {
+    adopted=false
+    for list in "$cache"/*.new; do
+        [ -f "$list" ] && mv -f "$list" "${list%.new}.classes" && adopted=true
+    done
+    $adopted
+}
+
+# Builds the archive as soon as this run has handed over its list, so that the next start already has it.
+build_archive_when_listed() {
+    while kill -0 $$ && [ ! -f "$cache/$verb.new" ] && [ ! -f "$cache/$verb.classes" ]; do
+        sleep 1
+    done
+    rm -f "$class_list"
+    adopt_lists && build_archive
+}
+
+# Prepares class data sharing for the given command line, and sets archive, class_list and builder where they apply.
 # The first successful run of a verb lists the classes that it loads; see ClassList.java. The next run adds them to the
 # archive in a background process, which therefore cannot delay a verb or change its result.
 share_classes() {
@@ -175,13 +193,20 @@ share_classes() {
     done
     verb=${1:-help}
     case " $* " in *' -h '* | *' --help '*) verb=help ;; esac
-    case $verb in run | console | dev | demo | prove | *[!A-Za-z-]*) return ;; esac
+    # A service gets no archive, because the build's memory would count against the service's limit.
+    case $verb in run | console | prove | *[!A-Za-z-]*) return ;; esac
     open_cache || return
-    for list in "$cache"/*.new; do
-        [ -f "$list" ] && mv -f "$list" "${list%.new}.classes" && outdated=true
-    done
+    case $verb in
+        dev | demo)
+            # Each start verifies its whole archive, so the servers' classes would slow the short verbs.
+            cache=$cache/servers
+            [ -d "$cache" ] || mkdir -m 700 "$cache" || return
+            ;;
+    esac
+    ! adopt_lists || builder=build_archive
     [ ! -f "$cache/classes.jsa" ] || archive=$cache/classes.jsa
     [ -f "$cache/$verb.classes" ] || [ ! -w "$cache" ] || class_list=$cache/$verb.$$
+    case $verb in dev | demo) [ -z "$class_list" ] || builder=build_archive_when_listed ;; esac
 }
 
 # Replaces the shell with Tailrace.
@@ -190,9 +215,12 @@ launch() {
     java=${found#* }
     version=${found%% *}
 
-    # Long-running verbs use the default collector. Short ones start faster with the serial collector and only C1.
+    # Services use the default collector and compilers. The others start faster with the serial collector and only C1.
     case ${1:-} in
-        dev | demo) options='-Xmx1g' ;;
+        dev | demo)
+            # With only C1 the code cache shrinks, and each growth of the metaspace costs a full collection.
+            options='-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m'
+            ;;
         run | console) options='-Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
         *) options='-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1' ;;
     esac
@@ -207,11 +235,11 @@ launch() {
     use_utf8
     check_class_path
 
-    archive='' class_list='' outdated=false
+    archive='' class_list='' builder=''
     share_classes "$@" 2>/dev/null || true
     # Not in share_classes: the job would inherit the shell's saved standard error, and keep the caller's pipe open.
-    if $outdated; then
-        (exec </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- && build_archive) &
+    if [ -n "$builder" ]; then
+        (exec </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- && "$builder") &
     fi
     set -- io.tailrace.cli.Tailrace "$@"
     # The JVM ignores a damaged or unsuitable archive, but would log that to standard output.

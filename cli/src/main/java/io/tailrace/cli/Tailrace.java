@@ -7,6 +7,7 @@ import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.StandardOutput;
 import io.tailrace.cli.output.UsageError;
+import io.tailrace.cli.runtime.ClassList;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.CommandsVerbs;
 import io.tailrace.cli.verbs.ConfigVerbs;

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,6 +32,17 @@ class LaunchTest {
     @Test
     void replacesAsciiLocaleWithUtf8() throws Exception {
         assertThat(shell(Map.of("LC_ALL", "C"), "use_utf8; locale charmap")).isEqualTo("UTF-8");
+    }
+
+    @Test
+    void devKeepsItsClassesApartFromShortVerbsAndRunKeepsNone(@TempDir Path base) throws Exception {
+        String script = "open_cache() { cache=$BASE; }; class_list= builder=; share_classes %s || true;"
+                + " echo \"${class_list%%.*} $builder\"";
+        Map<String, String> variables = Map.of("BASE", base.toString());
+        assertThat(shell(variables, script.formatted("dev")))
+                .isEqualTo(base + "/servers/dev build_archive_when_listed");
+        assertThat(shell(variables, script.formatted("status"))).isEqualTo(base + "/status");
+        assertThat(shell(variables, script.formatted("run"))).isEmpty();
     }
 
     private static String shell(Map<String, String> variables, String script) throws IOException, InterruptedException {

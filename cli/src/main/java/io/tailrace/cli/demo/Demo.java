@@ -4,6 +4,7 @@ import io.tailrace.cli.demo.DemoSummary.ObservedResults;
 import io.tailrace.cli.demo.DemoTopicObserver.ObservedRecord;
 import io.tailrace.cli.demo.ShopDatabase.Effect;
 import io.tailrace.cli.dev.DevVerb;
+import io.tailrace.cli.runtime.ClassList;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.RunningConsole;
 import io.tailrace.contract.Part;
@@ -75,14 +76,15 @@ final class Demo {
             throws IOException, SQLException, InterruptedException, DemoAbortedException {
         startedMs = clock.millis();
         reportProgress("starting PostgreSQL and Kafka");
-        try (DemoStack stack = DemoStack.start(clock)) {
+        try (DemoStack stack = DemoStack.start(clock, shutdown)) {
             ShopDatabase database = new ShopDatabase(stack.config().source());
             database.create();
             reportProgress("starting engine, router and executor");
-            stack.parts().start();
+            stack.parts().start(stack.config());
             await("all parts to be ready", stack, stack.parts()::areReady);
             DemoSummary summary = runScenario(stack, database);
             report.accept(summary);
+            ClassList.finish(summary.passed());
             if (!once && summary.passed()) {
                 serveConsole(stack, database);
             }
@@ -92,8 +94,6 @@ final class Demo {
 
     /** Gives the console something to show: steady orders, and dead letters whose cause is repaired. */
     private void serveConsole(DemoStack stack, ShopDatabase database) throws SQLException, InterruptedException {
-        // PostgreSQL is a separate process and would outlive the JVM.
-        shutdown.onStopTimeout(() -> stack.servers().postgres().stopImmediate());
         DemoShop shop = new DemoShop(database);
         database.setSwitch(DemoScenario.CARRIER, false);
         shop.bookCarriers();

@@ -2,14 +2,17 @@ package io.tailrace.cli.demo;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.topic.PipelineTopics;
 import io.tailrace.cli.dev.DevConfig;
+import io.tailrace.cli.dev.LocalServers;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.Directories;
-import io.tailrace.embedded.EmbeddedStack;
+import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.router.OutboxRouter;
@@ -24,10 +27,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The demo's embedded PostgreSQL, Kafka and Tailrace parts. They use free ports and a temporary directory that is
+ * The demo's embedded PostgreSQL, Kafka and Tailrace parts. They use free ports and temporary directories that are
  * deleted on close.
  */
-record DemoStack(Path directory, EmbeddedStack servers, TailraceConfig config, RunningParts parts)
+record DemoStack(Path directory, LocalServers servers, TailraceConfig config, RunningParts parts)
         implements AutoCloseable {
 
     /** A typical configuration, except for the short intervals. */
@@ -50,18 +53,21 @@ record DemoStack(Path directory, EmbeddedStack servers, TailraceConfig config, R
               retry: {base: 300ms, cap: 2s}
             """;
 
-    /** Starts the servers and migrates the database. The caller starts the parts. */
-    static DemoStack start(Clock clock) throws IOException, SQLException {
+    /** Starts the servers, migrates the database and creates the topics. The caller starts the parts. */
+    static DemoStack start(Clock clock, GracefulShutdown shutdown) throws IOException, SQLException {
         Path directory = Files.createTempDirectory("tailrace-demo-");
-        EmbeddedStack servers = null;
+        LocalServers servers = null;
         try {
-            servers = EmbeddedStack.start(directory, 0, 0, false);
-            String text = CONFIG.formatted(
-                    servers.postgres().port(),
-                    servers.broker().bootstrapServers(),
-                    DevConfig.stateDirectory(directory));
-            TailraceConfig config = ConfigFile.read("demo", text + DemoSchedule.CONFIG + DemoLimit.CONFIG);
-            DevConfig.prepareDatabase(servers, config);
+            servers = LocalServers.start(
+                    EmbeddedPostgres.builder()::startForThisJvm,
+                    EmbeddedBroker.builder().dataDirectory(directory.resolve("kafka")),
+                    // The migration does not use Kafka, whose port is not known yet.
+                    postgres -> config(directory, postgres, "127.0.0.1:9092"),
+                    shutdown);
+            servers.requireMigrated();
+            TailraceConfig config =
+                    config(directory, servers.postgres(), servers.broker().bootstrapServers());
+            new PipelineTopics(config).createMissing();
             MeterRegistry metrics = new SimpleMeterRegistry();
             List<Part> parts = List.of(
                     new CdcEngine(config, metrics, clock),
@@ -75,6 +81,11 @@ record DemoStack(Path directory, EmbeddedStack servers, TailraceConfig config, R
             Directories.delete(directory);
             throw e;
         }
+    }
+
+    private static TailraceConfig config(Path directory, EmbeddedPostgres postgres, String kafka) {
+        String text = CONFIG.formatted(postgres.port(), kafka, DevConfig.stateDirectory(directory));
+        return ConfigFile.read("demo", text + DemoSchedule.CONFIG + DemoLimit.CONFIG);
     }
 
     /** Returns the configuration with the route that is missing at first. */

@@ -1,5 +1,6 @@
 package io.tailrace.cli.dev;
 
+import io.tailrace.broker.topic.PipelineTopics;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.runtime.GracefulShutdown;
@@ -13,8 +14,6 @@ import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.Directories;
 import io.tailrace.embedded.EmbeddedBroker;
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.EmbeddedStack;
 import io.tailrace.embedded.EmbeddedStartException;
 import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.parts.PartType;
@@ -89,10 +88,10 @@ public final class ApplicationStack {
         OfflineStartChecks checks = new OfflineStartChecks(file);
         HandlerJars jars = checks.verify(parts, true);
         TailraceConfig config = checks.config();
-        try (EmbeddedStack stack = startServers(data, config);
+        try (LocalServers stack = LocalServers.start(data, config, broker(config), shutdown);
                 RunningConsole console = RunningConsole.startForDevelopment(config)) {
-            shutdown.onStopTimeout(() -> stack.postgres().stopImmediate());
-            DevConfig.prepareDatabase(stack, config);
+            stack.requireMigrated();
+            new PipelineTopics(config).createMissing();
             String ready = "ready %d %d %s"
                     .formatted(stack.postgres().port(), stack.broker().port(), console.url());
             return new TailraceService(config, parts, jars, ConfigOption.of(file))
@@ -100,21 +99,11 @@ public final class ApplicationStack {
         }
     }
 
-    private static EmbeddedStack startServers(Path data, TailraceConfig config) {
-        return EmbeddedStack.start(
-                EmbeddedPostgres.builder()
-                        .dataDirectory(data.resolve("postgres"))
-                        .port(config.source().port())
-                        .stopOnExit(false),
-                EmbeddedBroker.builder()
-                        .dataDirectory(data.resolve("kafka"))
-                        .port(DevConfig.kafkaPort(config))
-                        // Kafka's default, on which the application's own listeners and producers may rely.
-                        .setting("auto.create.topics.enable", "true")
-                        .setting(
-                                "num.partitions",
-                                Integer.toString(config.topics().partitions()))
-                        .stopOnExit(false));
+    private static EmbeddedBroker.Builder broker(TailraceConfig config) {
+        return EmbeddedBroker.builder()
+                // Kafka's default, on which the application's own listeners and producers may rely.
+                .setting("auto.create.topics.enable", "true")
+                .setting("num.partitions", Integer.toString(config.topics().partitions()));
     }
 
     private static FileChannel openLockFile(Path data) {

@@ -2,7 +2,7 @@ package io.tailrace.cli.dev;
 
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.EmbeddedStack;
+import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.embedded.LocalPorts;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.postgres.SessionPurpose;
@@ -69,8 +69,8 @@ public final class DevConfig {
         return port;
     }
 
-    private static boolean databaseExists(EmbeddedStack stack, String database) throws SQLException {
-        return new SqlRunner(stack.postgres().jdbcUrl())
+    private static boolean databaseExists(EmbeddedPostgres postgres, String database) throws SQLException {
+        return new SqlRunner(postgres.jdbcUrl())
                 .texts("SELECT datname FROM pg_database")
                 .contains(database);
     }
@@ -110,11 +110,11 @@ public final class DevConfig {
     }
 
     /** Creates the configured database on the embedded server if it is missing, and migrates it. */
-    public static void prepareDatabase(EmbeddedStack stack, TailraceConfig config) throws SQLException {
+    static void prepareDatabase(EmbeddedPostgres postgres, TailraceConfig config) throws SQLException {
         String database = config.source().database();
-        if (!databaseExists(stack, database)) {
+        if (!databaseExists(postgres, database)) {
             try {
-                stack.postgres().createDatabase(database);
+                postgres.createDatabase(database);
             } catch (IllegalArgumentException e) {
                 throw new InvalidConfigException(
                         "source.database: dev can only create a database whose name has up to 63 letters, digits and _; choose such a name");

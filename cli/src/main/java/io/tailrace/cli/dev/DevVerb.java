@@ -1,9 +1,11 @@
 package io.tailrace.cli.dev;
 
+import io.tailrace.broker.topic.PipelineTopics;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
+import io.tailrace.cli.runtime.ClassList;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.HandlerJars;
 import io.tailrace.cli.runtime.OfflineStartChecks;
@@ -13,7 +15,7 @@ import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.HttpConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.EmbeddedStack;
+import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.embedded.EmbeddedStartException;
 import io.tailrace.embedded.ServerPackage;
 import io.tailrace.runtime.config.TextFile;
@@ -89,15 +91,17 @@ public final class DevVerb extends Verb {
             HandlerJars jars = new OfflineStartChecks(yaml).verify(parts, true);
             MonitoringServer.requireFreePort(config.http());
             TailraceService service = new TailraceService(config, parts, jars, ConfigOption.of(yaml));
-            try (EmbeddedStack stack = startServers(data, config);
+            try (LocalServers stack = startServers(data, config, shutdown);
                     RunningConsole console = RunningConsole.startForDevelopment(config)) {
-                // PostgreSQL is a separate process and would outlive the JVM.
-                shutdown.onStopTimeout(() -> stack.postgres().stopImmediate());
                 PrintWriter err = err();
                 int exitCode;
                 try {
-                    DevConfig.prepareDatabase(stack, config);
-                    exitCode = service.run(shutdown, err, () -> printBanner(stack, config, data, console.url()));
+                    stack.requireMigrated();
+                    new PipelineTopics(service.config()).createMissing();
+                    exitCode = service.run(shutdown, err, () -> {
+                        printBanner(stack, config, data, console.url());
+                        ClassList.finish(true);
+                    });
                 } catch (StartRefused e) {
                     err.println(ProgramName.inMessage("Refused: " + e.getMessage()));
                     exitCode = ExitCodes.REFUSED;
@@ -134,10 +138,10 @@ public final class DevVerb extends Verb {
     }
 
     /** @throws VerbFailedException if a port is in use, with its configuration key */
-    private static EmbeddedStack startServers(Path data, TailraceConfig config) {
+    private static LocalServers startServers(Path data, TailraceConfig config, GracefulShutdown shutdown) {
         int kafka = DevConfig.kafkaPort(config);
         try {
-            return EmbeddedStack.start(data, config.source().port(), kafka, false);
+            return LocalServers.start(data, config, EmbeddedBroker.builder(), shutdown);
         } catch (EmbeddedStartException e) {
             if (e.takenPort().isEmpty()) {
                 throw e;
@@ -148,7 +152,7 @@ public final class DevVerb extends Verb {
         }
     }
 
-    private void printBanner(EmbeddedStack stack, TailraceConfig config, Path data, String console) {
+    private void printBanner(LocalServers stack, TailraceConfig config, Path data, String console) {
         String psql = stack.postgres().psqlLine(config.source().database());
         String kafka = stack.broker().bootstrapServers();
         String namespace = config.namespace().value();

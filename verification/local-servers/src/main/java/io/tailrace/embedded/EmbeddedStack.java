@@ -3,6 +3,8 @@ package io.tailrace.embedded;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** An embedded PostgreSQL and Kafka broker that start in parallel and close together. */
@@ -28,16 +30,29 @@ public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) im
 
     /** Starts both. If one fails to start, the other is closed. */
     public static EmbeddedStack start(EmbeddedPostgres.Builder postgres, EmbeddedBroker.Builder broker) {
-        CompletableFuture<EmbeddedPostgres> database = CompletableFuture.supplyAsync(postgres::start);
+        return start(postgres::start, broker, started -> {});
+    }
+
+    /**
+     * Starts both, and prepares PostgreSQL on another thread as soon as it is up. If one of these fails, both are closed.
+     */
+    public static EmbeddedStack start(
+            Supplier<EmbeddedPostgres> postgres, EmbeddedBroker.Builder broker, Consumer<EmbeddedPostgres> prepare) {
+        CompletableFuture<EmbeddedPostgres> database = new CompletableFuture<>();
+        CompletableFuture<Void> prepared = CompletableFuture.runAsync(() -> {
+            database.complete(postgres.get());
+            prepare.accept(database.join());
+        });
         EmbeddedBroker kafka = null;
         try {
             kafka = broker.start();
+            prepared.join();
             return new EmbeddedStack(database.join(), kafka);
         } catch (CompletionException e) {
-            closeBoth(database, kafka);
+            closeBoth(prepared, database, kafka);
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         } catch (RuntimeException | Error e) {
-            closeBoth(database, kafka);
+            closeBoth(prepared, database, kafka);
             throw e;
         }
     }
@@ -51,16 +66,16 @@ public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) im
         }
     }
 
-    private static void closeBoth(CompletableFuture<EmbeddedPostgres> database, @Nullable EmbeddedBroker kafka) {
+    private static void closeBoth(
+            CompletableFuture<Void> prepared,
+            CompletableFuture<EmbeddedPostgres> database,
+            @Nullable EmbeddedBroker kafka) {
         if (kafka != null) {
             kafka.close();
         }
-        database.handle((started, failure) -> started)
-                .thenAccept(started -> {
-                    if (started != null) {
-                        started.close();
-                    }
-                })
-                .join();
+        prepared.handle((done, failure) -> true).join();
+        if (database.isDone()) {
+            database.join().close();
+        }
     }
 }

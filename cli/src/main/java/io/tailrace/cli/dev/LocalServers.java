@@ -1,0 +1,83 @@
+package io.tailrace.cli.dev;
+
+import io.tailrace.cli.runtime.GracefulShutdown;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.embedded.EmbeddedStack;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Starts PostgreSQL and Kafka for a local run, and prepares database and libraries while Kafka is still starting. */
+public final class LocalServers implements AutoCloseable {
+
+    private final EmbeddedStack stack;
+    private final @Nullable Exception migrationFailure;
+
+    private LocalServers(EmbeddedStack stack, @Nullable Exception migrationFailure) {
+        this.stack = stack;
+        this.migrationFailure = migrationFailure;
+    }
+
+    /** Starts on the configured ports, with the data in the subdirectories {@code postgres} and {@code kafka}. */
+    static LocalServers start(
+            Path data, TailraceConfig config, EmbeddedBroker.Builder broker, GracefulShutdown shutdown) {
+        EmbeddedPostgres.Builder postgres = EmbeddedPostgres.builder()
+                .dataDirectory(data.resolve("postgres"))
+                .port(config.source().port())
+                .stopOnExit(false);
+        broker.dataDirectory(data.resolve("kafka")).port(DevConfig.kafkaPort(config));
+        return start(postgres::start, broker, started -> config, shutdown);
+    }
+
+    /**
+     * Returns when both servers run, even if the migration has failed, because the user may need them for the repair.
+     *
+     * @param config names the database on the started server
+     */
+    public static LocalServers start(
+            Supplier<EmbeddedPostgres> postgres,
+            EmbeddedBroker.Builder broker,
+            Function<EmbeddedPostgres, TailraceConfig> config,
+            GracefulShutdown shutdown) {
+        AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
+        EmbeddedStack stack = EmbeddedStack.start(postgres, broker.stopOnExit(false), started -> {
+            // PostgreSQL is a separate process and would outlive the JVM.
+            shutdown.onStopTimeout(started::stopImmediate);
+            try {
+                DevConfig.prepareDatabase(started, config.apply(started));
+            } catch (SQLException | RuntimeException e) {
+                failure.set(e);
+            }
+            LibraryLoading.tryAll();
+        });
+        return new LocalServers(stack, failure.get());
+    }
+
+    public EmbeddedPostgres postgres() {
+        return stack.postgres();
+    }
+
+    public EmbeddedBroker broker() {
+        return stack.broker();
+    }
+
+    /** Throws the failure of the migration, if there was one. */
+    public void requireMigrated() throws SQLException {
+        if (migrationFailure instanceof SQLException failure) {
+            throw failure;
+        }
+        if (migrationFailure instanceof RuntimeException failure) {
+            throw failure;
+        }
+    }
+
+    @Override
+    public void close() {
+        stack.close();
+    }
+}
