@@ -93,7 +93,8 @@ public final class ChannelTopicMonitor {
         this.check = new TopicWritabilityCheck(
                 admin,
                 config.kafka().bootstrapServers(),
-                topic -> RouterTopology.subscriptionOf(topic, topics).isPresent());
+                topic -> RouterTopology.subscriptionOf(topic, topics).isPresent(),
+                any -> false);
         this.losses = new TopicLosses(config);
         this.states = states;
         this.metrics = metrics;

@@ -115,7 +115,8 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
             Runnable coordinatorCheck,
             IntakeGate gate,
             RouterMetrics metrics) {
-        this.check = new TopicWritabilityCheck(admin, monitored.bootstrapServers(), any -> false);
+        this.check =
+                new TopicWritabilityCheck(admin, monitored.bootstrapServers(), any -> false, destinations::containsKey);
         this.wrongSettings = monitored.wrongSettings();
         this.internalTopics = monitored.internalTopics().stream()
                 .collect(Collectors.toUnmodifiableMap(TopicSpec::name, spec -> spec));

@@ -4,11 +4,14 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.DestinationStatus.State;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
@@ -18,6 +21,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
@@ -25,7 +29,12 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-/** Checks whether Kafka topics exist and are writable, and reads their maximum message size. Stateless. */
+/**
+ * Checks whether Kafka topics exist and are writable, and reads their maximum message size. One thread at a time.
+ *
+ * <p>A topic's configuration costs the broker more than all else that an idle router asks. So it is read again only
+ * while it can change the result.
+ */
 public final class TopicWritabilityCheck {
 
     /** A slower response counts as an outage. */
@@ -35,12 +44,19 @@ public final class TopicWritabilityCheck {
     private final String bootstrapServers;
 
     private final Predicate<String> isInput;
+    private final Predicate<String> isDestination;
+
+    /** The last configuration of each topic in the last check. */
+    private Map<Uuid, Config> configs = Map.of();
 
     /**
      * @param bootstrapServers used in the commands that error messages suggest
      * @param isInput selects the topics that the router only reads; they count as writable if it may read them
+     * @param isDestination selects the topics whose maximum message size must be current
      */
-    public TopicWritabilityCheck(Admin admin, String bootstrapServers, Predicate<String> isInput) {
+    public TopicWritabilityCheck(
+            Admin admin, String bootstrapServers, Predicate<String> isInput, Predicate<String> isDestination) {
+        this.isDestination = isDestination;
         this.isInput = isInput;
         this.admin = admin;
         this.bootstrapServers = bootstrapServers;
@@ -59,47 +75,67 @@ public final class TopicWritabilityCheck {
                                 .includeAuthorizedOperations(true)
                                 .timeoutMs(TIMEOUT_MILLIS))
                 .topicNameValues();
-        Map<ConfigResource, KafkaFuture<Config>> configured = admin.describeConfigs(
-                        names.stream().map(TopicWritabilityCheck::resource).toList(),
+        Map<String, DestinationStatus> states = new HashMap<>();
+        List<TopicDescription> permitted = new ArrayList<>();
+        for (String name : names) {
+            checkAccess(name, Objects.requireNonNull(described.get(name)), permitted::add)
+                    .ifPresent(refusal -> states.put(name, refusal));
+        }
+        Map<ConfigResource, KafkaFuture<Config>> requested = admin.describeConfigs(
+                        permitted.stream()
+                                .filter(this::needsConfig)
+                                .map(found -> resource(found.name()))
+                                .toList(),
                         new DescribeConfigsOptions().timeoutMs(TIMEOUT_MILLIS))
                 .values();
-        Map<String, DestinationStatus> states = new HashMap<>();
-        for (String name : names) {
-            states.put(
-                    name,
-                    evaluate(
-                            name,
-                            Objects.requireNonNull(described.get(name)),
-                            Objects.requireNonNull(configured.get(resource(name)))));
+        Map<Uuid, Config> current = new HashMap<>();
+        for (TopicDescription found : permitted) {
+            KafkaFuture<Config> answer = requested.get(resource(found.name()));
+            try {
+                Config config = answer == null
+                        ? Objects.requireNonNull(configs.get(found.topicId()))
+                        : AdminCalls.await(answer);
+                current.put(found.topicId(), config);
+                states.put(found.name(), evaluate(found, config));
+            } catch (UnknownTopicOrPartitionException gone) {
+                states.put(found.name(), DestinationStatus.down(State.MISSING, "topic is missing"));
+            } catch (AuthorizationException refused) {
+                // The configuration is needed for the maximum message size.
+                states.put(found.name(), forbidden(found.name(), "read the configuration of", "DescribeConfigs"));
+            }
         }
+        configs = current;
         return states;
     }
 
-    private DestinationStatus evaluate(
-            String topic, KafkaFuture<TopicDescription> description, KafkaFuture<Config> config) {
+    /** With all replicas in sync, no value of {@code min.insync.replicas} refuses a write. */
+    private boolean needsConfig(TopicDescription topic) {
+        return isDestination.test(topic.name())
+                || !configs.containsKey(topic.topicId())
+                || topic.partitions().stream()
+                        .anyMatch(each -> each.isr().size() < each.replicas().size());
+    }
+
+    /** Returns why the router cannot use the topic, or else passes on its description. */
+    private Optional<DestinationStatus> checkAccess(
+            String topic, KafkaFuture<TopicDescription> description, Consumer<TopicDescription> onPermitted) {
         TopicDescription found;
         try {
             found = AdminCalls.await(description);
         } catch (UnknownTopicOrPartitionException e) {
-            return DestinationStatus.down(State.MISSING, "topic is missing");
+            return Optional.of(DestinationStatus.down(State.MISSING, "topic is missing"));
         } catch (InvalidTopicException refused) {
-            return DestinationStatus.down(State.FORBIDDEN, String.valueOf(refused.getMessage()));
+            return Optional.of(DestinationStatus.down(State.FORBIDDEN, String.valueOf(refused.getMessage())));
         } catch (AuthorizationException refused) {
-            return forbidden(topic, "see", "Describe");
+            return Optional.of(forbidden(topic, "see", "Describe"));
         }
         Set<AclOperation> allowed = found.authorizedOperations();
         boolean isRead = isInput.test(topic);
         if (allowed != null && !allowed.contains(isRead ? AclOperation.READ : AclOperation.WRITE)) {
-            return isRead ? forbidden(topic, "read", "Read") : forbidden(topic, "write", "Write");
+            return Optional.of(isRead ? forbidden(topic, "read", "Read") : forbidden(topic, "write", "Write"));
         }
-        try {
-            return evaluate(found, AdminCalls.await(config));
-        } catch (UnknownTopicOrPartitionException gone) {
-            return DestinationStatus.down(State.MISSING, "topic is missing");
-        } catch (AuthorizationException refused) {
-            // The configuration is needed for the maximum message size.
-            return forbidden(topic, "read the configuration of", "DescribeConfigs");
-        }
+        onPermitted.accept(found);
+        return Optional.empty();
     }
 
     private static DestinationStatus evaluate(TopicDescription description, Config config) {
