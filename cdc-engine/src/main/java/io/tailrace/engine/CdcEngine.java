@@ -170,6 +170,11 @@ public final class CdcEngine implements Part {
             state.transitionTo(Health.State.STOPPED, "");
             return;
         }
+        // A run that starts after this sees the signal by itself.
+        EngineRun run = currentRun;
+        if (run != null) {
+            run.ended().complete("stopped");
+        }
         try {
             awaitStop();
         } catch (InterruptedException interrupted) {
@@ -316,7 +321,7 @@ public final class CdcEngine implements Part {
         boolean streaming = false;
         while (!closing.isStopped()) {
             try {
-                return end.get(100, TimeUnit.MILLISECONDS);
+                return end.get(streaming ? 1_000 : 100, TimeUnit.MILLISECONDS);
             } catch (TimeoutException stillRunning) {
                 if (!streaming && progress.hasReceived()) {
                     streaming = true;

@@ -278,6 +278,7 @@ final class EngineRun {
                 progress,
                 metrics::recordBatch,
                 listener,
+                config.engine().pacesCommits(),
                 System::nanoTime);
         publisher = batchPublisher;
         Properties settings = DebeziumSettings.of(

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * work forever. So a stall is reported only if the walsender stays idle for two further timeouts. If the run has
  * received nothing yet, the walsender must be gone, because a new run would read the same WAL again.
  *
- * <p>Not thread-safe; the supervisor polls it many times a second.
+ * <p>Not thread-safe; the supervisor polls it at least once a second.
  */
 final class StallDetector {
 

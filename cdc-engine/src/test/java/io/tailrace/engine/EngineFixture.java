@@ -127,7 +127,8 @@ final class EngineFixture implements AutoCloseable {
                         4 * maxBatchSize,
                         64L << 20,
                         Duration.ofSeconds(1),
-                        Duration.ofSeconds(5)),
+                        Duration.ofSeconds(5),
+                        true),
                 new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                         RetryPolicy.EVENTS,

@@ -1,10 +1,13 @@
 package io.tailrace.router;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.destination.DestinationRegistry;
 import io.tailrace.router.topology.RareCommitStreams;
 import io.tailrace.testkit.RealParts;
@@ -12,7 +15,9 @@ import io.tailrace.testkit.Stack;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.streams.KafkaStreams;
 import org.junit.jupiter.api.Test;
@@ -43,7 +48,28 @@ class CommitIntervalTest {
                             .hasSize(rows);
                 }
                 assertThat(streams.state()).isEqualTo(KafkaStreams.State.RUNNING);
+                assertJournalHasCommittedOffsets(
+                        stack, admin, config.namespace().routerApplicationId());
             }
         }
+    }
+
+    private static void assertJournalHasCommittedOffsets(Stack stack, Admin admin, String group) {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            Map<String, String> committed = new HashMap<>();
+            AdminCalls.await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+                    .forEach((input, offset) -> {
+                        if (offset.offset() > 0) {
+                            committed.put(input.topic() + " " + input.partition(), Long.toString(offset.offset()));
+                        }
+                    });
+            Map<String, String> journaled = new HashMap<>();
+            stack.reader()
+                    .read(group + "-offsets")
+                    .forEach(entry -> journaled.put(
+                            Bytes.of(entry.key()).utf8(),
+                            Bytes.of(entry.value()).utf8()));
+            assertThat(journaled).isNotEmpty().isEqualTo(committed);
+        });
     }
 }

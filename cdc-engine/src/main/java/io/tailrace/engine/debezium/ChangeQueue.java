@@ -18,6 +18,17 @@ final class ChangeQueue {
     /** The server sends a transaction after its commit, so the rest of one normally follows at once. */
     private static final long COMMIT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** The empty batch after the last rows ends an open Kafka transaction, so it must come soon. */
+    private static final long FIRST_EMPTY_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** Debezium confirms to the slot, and notices a stop or a failed reader, only between two batches. */
+    private static final long SHORT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** After this many empty batches, Debezium has confirmed the last rows. */
+    private static final int BATCHES_UNTIL_IDLE = 3;
+
+    private static final long IDLE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final int maxChanges;
     private final long maxBytes;
     private final int batchSize;
@@ -36,7 +47,12 @@ final class ChangeQueue {
     /** Changes since the first row of the transaction that is being read; 0 between transactions. */
     private long openTransactionSize;
 
-    private boolean awaitsCommit;
+    /** How many empty batches were taken since the last change, up to {@link #BATCHES_UNTIL_IDLE}. */
+    private int emptyBatches;
+
+    /** Whether the consumer waits for a change that it can take. While it waits for a time, only a full batch wakes it. */
+    private boolean awaitsChange;
+
     private boolean closed;
 
     /**
@@ -64,7 +80,8 @@ final class ChangeQueue {
         put(change, false);
     }
 
-    /** Adds a row. Only a full batch separates it from the rest of its transaction, whose commands are sorted together. */
+    /** Adds a row or message of a transaction. Only a full batch separates it from the rest, whose commands are sorted
+     * together. */
     void putRow(WalChange change) throws InterruptedException {
         put(change, true);
     }
@@ -74,7 +91,7 @@ final class ChangeQueue {
         lock.lock();
         try {
             openTransactionSize = 0;
-            if (awaitsCommit) {
+            if (awaitsChange && !changes.isEmpty()) {
                 batchReady.signal();
             }
         } finally {
@@ -101,7 +118,7 @@ final class ChangeQueue {
                 openTransactionSize++;
             }
             bytes += change.bytes();
-            if (changes.size() == batchSize || isFull()) {
+            if (changes.size() == batchSize || isFull() || (awaitsChange && openTransactionSize == 0)) {
                 batchReady.signal();
             }
         } finally {
@@ -109,21 +126,15 @@ final class ChangeQueue {
         }
     }
 
-    /** Returns a full batch or, after the linger time, the available changes, which may be none. */
-    List<WalChange> take() throws InterruptedException {
+    /**
+     * Returns a full batch at once, and a partial one after the linger time. Returns an empty one if nothing arrives.
+     *
+     * @param notBeforeNanos the earliest time for a partial batch
+     */
+    List<WalChange> take(long notBeforeNanos) throws InterruptedException {
         lock.lockInterruptibly();
         try {
-            long startNanos = nanoTime.getAsLong();
-            while (changes.size() < batchSize && !isFull()) {
-                long waited = nanoTime.getAsLong() - (changes.isEmpty() ? startNanos : firstChangeNanos);
-                awaitsCommit =
-                        waited >= lingerNanos && openTransactionSize > 0 && openTransactionSize >= changes.size();
-                long remaining = lingerNanos - waited + (awaitsCommit ? COMMIT_WAIT_NANOS : 0);
-                if (remaining <= 0) {
-                    break;
-                }
-                batchReady.awaitNanos(remaining);
-            }
+            awaitBatch(notBeforeNanos);
             int size = Math.min(changes.size(), batchSize);
             if (size < batchSize && !isFull() && openTransactionSize < size) {
                 size -= (int) openTransactionSize;
@@ -136,18 +147,47 @@ final class ChangeQueue {
                 batch.add(change);
             }
             notFull.signal();
+            emptyBatches = batch.isEmpty() ? Math.min(emptyBatches + 1, BATCHES_UNTIL_IDLE) : 0;
             return batch;
         } finally {
             lock.unlock();
         }
     }
 
-    /** Wakes a blocked producer and rejects further changes. */
+    private void awaitBatch(long notBeforeNanos) throws InterruptedException {
+        long startNanos = nanoTime.getAsLong();
+        while (changes.size() < batchSize && !isFull()) {
+            long now = nanoTime.getAsLong();
+            awaitsChange = openTransactionSize >= changes.size();
+            long remaining;
+            if (changes.isEmpty()) {
+                remaining = startNanos - now + Math.max(lingerNanos, emptyWaitNanos());
+            } else {
+                remaining = Math.max(firstChangeNanos + lingerNanos - now, notBeforeNanos - now)
+                        + (awaitsChange ? COMMIT_WAIT_NANOS : 0);
+            }
+            if (remaining <= 0) {
+                break;
+            }
+            batchReady.awaitNanos(remaining);
+        }
+        awaitsChange = false;
+    }
+
+    private long emptyWaitNanos() {
+        if (emptyBatches == 0) {
+            return FIRST_EMPTY_WAIT_NANOS;
+        }
+        return emptyBatches < BATCHES_UNTIL_IDLE || closed ? SHORT_WAIT_NANOS : IDLE_WAIT_NANOS;
+    }
+
+    /** Wakes both threads and rejects further changes. */
     void close() {
         lock.lock();
         try {
             closed = true;
             notFull.signalAll();
+            batchReady.signal();
         } finally {
             lock.unlock();
         }

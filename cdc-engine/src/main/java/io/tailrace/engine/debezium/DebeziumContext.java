@@ -40,6 +40,7 @@ final class DebeziumContext implements AutoCloseable {
     private final String id = Long.toString(ID_SEQUENCE.incrementAndGet());
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private volatile boolean aborted;
+    private volatile long nextBatchNanos = System.nanoTime();
     private final CompletableFuture<Boolean> readingStopped = new CompletableFuture<>();
     private final Supplier<WalPosition> committed;
     private final List<CapturedTable> tables;
@@ -78,6 +79,16 @@ final class DebeziumContext implements AutoCloseable {
         return tables;
     }
 
+    /** Holds back the next batch, unless it is full. */
+    void pauseBatches(long nanos) {
+        nextBatchNanos = System.nanoTime() + nanos;
+    }
+
+    /** The earliest time for a batch that is not full. */
+    long nextBatchNanos() {
+        return nextBatchNanos;
+    }
+
     /** Registers the queue that {@link #stopReading} closes. */
     void registerQueue(ChangeQueue queue) {
         var unused = readingStopped.thenRun(queue::close);
@@ -90,7 +101,7 @@ final class DebeziumContext implements AutoCloseable {
 
     Socket createSocket() throws SocketException {
         sockets.removeIf(Socket::isClosed);
-        Socket socket = new Socket();
+        Socket socket = new WaitableSocket();
         sockets.add(socket);
         // Checked after adding, so that a concurrent abort cannot miss the socket.
         if (aborted) {

@@ -28,6 +28,9 @@ public final class DebeziumSettings {
     /** Whether the stream reports flushed LSNs; true if absent. */
     static final String CONFIRM_OPTION = "tailrace.confirm";
 
+    /** How many milliseconds a partial batch waits after its first change. */
+    static final String LINGER_OPTION = "tailrace.linger.ms";
+
     private DebeziumSettings() {}
 
     /**
@@ -131,8 +134,9 @@ public final class DebeziumSettings {
     private static void configureOffsets(
             Properties settings, EngineConfig engine, String offsetStore, String heartbeatQuery) {
         settings.setProperty("offset.storage", offsetStore);
-        // With the default, the slot would lag behind Kafka by up to a minute.
-        settings.setProperty("offset.flush.interval.ms", "0");
+        // With the default, the slot would lag behind Kafka by up to a minute. With 0, each commit would wake the
+        // server.
+        settings.setProperty("offset.flush.interval.ms", "100");
         settings.setProperty(
                 "heartbeat.interval.ms",
                 Long.toString(engine.heartbeatInterval().toMillis()));
@@ -144,8 +148,11 @@ public final class DebeziumSettings {
     }
 
     private static void configureQueue(Properties settings, EngineConfig engine) {
+        // Debezium sleeps this long after five empty reads. The reader has then waited on its socket already.
+        settings.setProperty("poll.interval.ms", "1");
         settings.setProperty(
-                "poll.interval.ms", Long.toString(engine.pollInterval().toMillis()));
+                LINGER_OPTION,
+                Long.toString(engine.pacesCommits() ? 0 : engine.pollInterval().toMillis()));
         settings.setProperty("max.batch.size", Integer.toString(engine.maxBatchSize()));
         settings.setProperty("max.queue.size", Integer.toString(engine.maxQueueSize()));
         settings.setProperty("max.queue.size.in.bytes", Long.toString(engine.maxQueueBytes()));

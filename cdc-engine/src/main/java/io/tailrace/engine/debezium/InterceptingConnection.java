@@ -12,7 +12,9 @@ import io.tailrace.engine.source.SynchronousStandbys;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.SessionSettings;
 import io.tailrace.postgres.Sql;
+import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 
@@ -50,6 +52,7 @@ record InterceptingConnection(
         return new InterceptingStream(
                 delegate.startStreaming(offset, walPosition),
                 new WalInterceptor(queue, relations, from.commitLsn()),
+                queue,
                 confirms);
     }
 
@@ -80,8 +83,27 @@ record InterceptingConnection(
         delegate.close();
     }
 
-    private record InterceptingStream(ReplicationStream delegate, WalInterceptor interceptor, boolean confirms)
-            implements ReplicationStream {
+    private static final class InterceptingStream implements ReplicationStream {
+
+        /** Debezium writes heartbeats and notices a stop only between two reads. */
+        private static final Duration IDLE_WAIT = Duration.ofMillis(100);
+
+        private final ReplicationStream delegate;
+        private final WalInterceptor interceptor;
+        private final ChangeQueue queue;
+        private final boolean confirms;
+
+        // Used only by the WAL reader thread. The socket is known from the first read that finds nothing.
+        private Optional<WaitableSocket> socket = Optional.empty();
+        private boolean isDrained;
+
+        InterceptingStream(
+                ReplicationStream delegate, WalInterceptor interceptor, ChangeQueue queue, boolean confirms) {
+            this.queue = queue;
+            this.delegate = delegate;
+            this.interceptor = interceptor;
+            this.confirms = confirms;
+        }
 
         @Override
         public void read(ReplicationMessageProcessor processor) throws SQLException, InterruptedException {
@@ -90,8 +112,34 @@ record InterceptingConnection(
 
         @Override
         public boolean readPending(ReplicationMessageProcessor processor) throws SQLException, InterruptedException {
-            return delegate.readPending(
+            try {
+                return awaitAndRead(processor);
+            } catch (SQLException | RuntimeException e) {
+                // Wakes the thread that reports the failure.
+                queue.close();
+                throw e;
+            }
+        }
+
+        private boolean awaitAndRead(ReplicationMessageProcessor processor) throws SQLException, InterruptedException {
+            if (isDrained && socket.isPresent() && !awaitInput(socket.get())) {
+                return false;
+            }
+            // The driver finds nothing only after trying the socket, so neither it nor TLS then holds a message.
+            isDrained = !delegate.readPending(
                     message -> interceptor.intercept(message, delegate.lastReceivedLsn(), processor));
+            if (isDrained && socket.isEmpty()) {
+                socket = WaitableSocket.lastRead();
+            }
+            return !isDrained;
+        }
+
+        private static boolean awaitInput(WaitableSocket socket) throws SQLException {
+            try {
+                return socket.awaitInput(IDLE_WAIT);
+            } catch (IOException e) {
+                throw new SQLException("the replication connection to PostgreSQL has failed", "08006", e);
+            }
         }
 
         @Override

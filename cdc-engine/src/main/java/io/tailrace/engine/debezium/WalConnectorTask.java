@@ -11,6 +11,7 @@ import io.debezium.connector.postgresql.connection.PostgresConnection;
 import io.debezium.connector.postgresql.connection.ReplicationConnection;
 import io.debezium.pipeline.ChangeEventSourceCoordinator;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,7 +45,10 @@ public final class WalConnectorTask extends PostgresConnectorTask {
         }
     }
 
-    private volatile @Nullable ChangeQueue queue;
+    /** The queue of a started task, and the run that paces it. */
+    private record Source(ChangeQueue queue, DebeziumContext run) {}
+
+    private volatile @Nullable Source source;
     private @Nullable CdcSourceTaskContext<PostgresConnectorConfig> task;
     private Map<String, ?> partition = Map.of();
     private boolean idle = true;
@@ -77,13 +81,13 @@ public final class WalConnectorTask extends PostgresConnectorTask {
                 config.getMaxQueueSize(),
                 config.getMaxQueueSizeInBytes(),
                 config.getMaxBatchSize(),
-                config.getPollInterval());
+                Duration.ofMillis(config.getConfig().getLong(DebeziumSettings.LINGER_OPTION)));
         DebeziumContext context = DebeziumContext.byId(config.getConfig().getString(DebeziumContext.ID_OPTION));
         WalRelations relations =
                 new WalRelations(Objects.requireNonNull(task), jdbcConnection.getTypeRegistry(), context.tables());
         ReplicationConnection connection = super.buildReplicationConnection(jdbcConnection, relations, config);
         partition = Map.of("server", config.getLogicalName());
-        queue = changeQueue;
+        source = new Source(changeQueue, context);
         context.registerQueue(changeQueue);
         boolean confirms = config.getConfig().getBoolean(DebeziumSettings.CONFIRM_OPTION, true);
         return new InterceptingConnection(connection, changeQueue, relations, context.committed(), confirms);
@@ -92,8 +96,8 @@ public final class WalConnectorTask extends PostgresConnectorTask {
     @Override
     public List<SourceRecord> doPoll() throws InterruptedException {
         drainDebeziumQueue();
-        List<WalChange> changes = Objects.requireNonNull(queue, "Debezium polled its connector task before starting it")
-                .take();
+        Source started = Objects.requireNonNull(source, "Debezium polled its connector task before starting it");
+        List<WalChange> changes = started.queue().take(started.run().nextBatchNanos());
         if (changes.isEmpty() && idle) {
             return List.of();
         }

@@ -6,6 +6,7 @@ import io.debezium.connector.postgresql.connection.Lsn;
 import io.debezium.connector.postgresql.connection.ReplicationMessage;
 import io.debezium.connector.postgresql.connection.ReplicationMessage.Column;
 import io.debezium.connector.postgresql.connection.ReplicationStream.ReplicationMessageProcessor;
+import io.tailrace.engine.position.WalPosition;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -54,7 +55,7 @@ final class WalInterceptor {
             case MESSAGE -> {
                 LogicalDecodingMessage logicalMessage = (LogicalDecodingMessage) message;
                 if (logicalMessage.getPrefix().startsWith(MESSAGE_PREFIX)) {
-                    queue.put(WalChange.message(
+                    onMessage(WalChange.message(
                             locationOf(message, lsn), logicalMessage.getPrefix(), logicalMessage.getContent()));
                 }
             }
@@ -69,14 +70,23 @@ final class WalInterceptor {
         }
     }
 
+    private void onMessage(WalChange message) throws InterruptedException {
+        if (message.location().txId() == WalPosition.NO_TRANSACTION) {
+            queue.put(message);
+        } else {
+            queue.putRow(message);
+        }
+    }
+
     private void onCommit(long lsn) throws InterruptedException {
         commitLsn = lsn;
-        queue.endTransaction();
         long now = System.nanoTime();
         if (now - lastMarkerNanos > COMMIT_MARKER_INTERVAL_NANOS) {
             lastMarkerNanos = now;
             queue.put(WalChange.commit(new WalLocation(lsn, 0, lsn, commitMicros)));
         }
+        // After the marker, which would otherwise miss the batch and need a Kafka transaction of its own.
+        queue.endTransaction();
     }
 
     private WalChange toChange(WalLocation location, List<Column> row) {

@@ -40,6 +40,11 @@ public final class WalStream {
          * @return whether all changes so far are durable and may be confirmed to the slot
          */
         boolean accept(List<WalChange> changes) throws InterruptedException;
+
+        /** How long after the batch that was just processed the next one is wanted, unless that is full. */
+        default long pauseNanos() {
+            return 0;
+        }
     }
 
     private final ChangeSink sink;
@@ -104,7 +109,9 @@ public final class WalStream {
             DebeziumEngine.RecordCommitter<RecordChangeEvent<SourceRecord>> committer)
             throws InterruptedException {
         for (RecordChangeEvent<SourceRecord> batch : batches) {
-            if (deliver(((WalConnectorTask.BatchRecord) batch.record()).changes)) {
+            boolean isDurable = deliver(((WalConnectorTask.BatchRecord) batch.record()).changes);
+            run.pauseBatches(sink.pauseNanos());
+            if (isDurable) {
                 // The offset store ignores this offset and returns the committed position.
                 committer.markProcessed(batch);
                 committer.markBatchFinished();

@@ -1,5 +1,7 @@
 package io.tailrace.engine.publish;
 
+import io.tailrace.broker.client.CommitPace;
+import io.tailrace.broker.client.ProcessorLoad;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.engine.debezium.WalChange;
@@ -32,6 +34,8 @@ import org.slf4j.LoggerFactory;
  * Publishes batches of WAL changes to the raw topics, in one Kafka transaction with the new position. Rows that Kafka
  * already has are skipped. A position may be confirmed to the slot only after the commit, so a crash loses no rows.
  *
+ * <p>A {@link CommitPace} sets the pause after each commit, unless the poll interval is configured.
+ *
  * <p>During a backlog one transaction spans several batches. A transaction touches every partition, so it costs the
  * broker as much as a thousand rows.
  *
@@ -50,6 +54,14 @@ public final class BatchPublisher implements WalStream.ChangeSink {
     /** Limits how long read-committed consumers wait for a transaction during a backlog. */
     private static final long MAX_TRANSACTION_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** While a transaction stays open, this wait keeps batches large enough to be recognized as a backlog. */
+    private static final long BACKLOG_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** Long enough for the router, whose commits take longer, to follow each one. */
+    private static final double PAUSE_PER_COMMIT = 2;
+
+    private final CommitPace pace = new CommitPace(PAUSE_PER_COMMIT, ProcessorLoad::recent);
+    private final boolean pacesCommits;
     private final ChangeMapper mapper;
     private final ResumeCursor cursor;
     private final RawProducer producer;
@@ -63,6 +75,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
     private final ReentrantLock batchLock = new ReentrantLock();
     private final Set<String> skippedShapes = new HashSet<>();
     private PendingBatch pending;
+    private long lastCommitNanos;
     private volatile boolean stopped;
     private volatile WalPosition committed;
 
@@ -82,7 +95,10 @@ public final class BatchPublisher implements WalStream.ChangeSink {
             CaptureProgress progress,
             Consumer<BatchStats> onCommit,
             BatchListener listener,
+            boolean pacesCommits,
             LongSupplier nanoTime) {
+        this.pacesCommits = pacesCommits;
+        this.lastCommitNanos = nanoTime.getAsLong();
         this.mapper = Objects.requireNonNull(mapper);
         this.cursor = Objects.requireNonNull(cursor);
         this.producer = Objects.requireNonNull(producer);
@@ -129,6 +145,16 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         } finally {
             batchLock.unlock();
         }
+    }
+
+    @Override
+    public long pauseNanos() {
+        if (!pacesCommits) {
+            return 0;
+        }
+        return pending.commits.isEmpty()
+                ? Math.max(0, lastCommitNanos + pace.pauseNanos() - nanoTime.getAsLong())
+                : BACKLOG_PAUSE_NANOS;
     }
 
     /**
@@ -231,7 +257,10 @@ public final class BatchPublisher implements WalStream.ChangeSink {
     private void commitWithPosition(int rows, WalPosition position) {
         producer.send(position);
         listener.onStep(PublishStep.BEFORE_COMMIT, rows);
+        long startNanos = nanoTime.getAsLong();
         producer.commit();
+        lastCommitNanos = nanoTime.getAsLong();
+        pace.onCommit(lastCommitNanos - startNanos);
         listener.onStep(PublishStep.AFTER_COMMIT, rows);
         // Only after the commit: Debezium may confirm this position to the slot immediately.
         committed = position;

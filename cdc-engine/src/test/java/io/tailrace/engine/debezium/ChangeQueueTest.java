@@ -2,6 +2,7 @@ package io.tailrace.engine.debezium;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ class ChangeQueueTest {
             FutureTask<Void> putting = start(() -> put(queue, 0, changes));
             List<WalChange> taken = new ArrayList<>();
             while (taken.size() < changes) {
-                List<WalChange> next = queue.take();
+                List<WalChange> next = take(queue);
                 assertThat(next).as("round %d: every batch is full", round).hasSize(batch);
                 taken.addAll(next);
             }
@@ -49,12 +50,12 @@ class ChangeQueueTest {
     @Test
     void returnsPartialBatchWhenQueueIsFull() throws Exception {
         ChangeQueue countLimited = new ChangeQueue(3, 0, 100, LONG_LINGER);
-        FutureTask<List<WalChange>> taking = start(countLimited::take);
+        FutureTask<List<WalChange>> taking = start(() -> take(countLimited));
         put(countLimited, 0, 3);
         assertThat(numbers(taking.get())).isEqualTo(numbers(0, 3));
 
         ChangeQueue byteLimited = new ChangeQueue(NO_LIMIT, 2L * change(0).bytes(), 100, LONG_LINGER);
-        FutureTask<List<WalChange>> takingLarge = start(byteLimited::take);
+        FutureTask<List<WalChange>> takingLarge = start(() -> take(byteLimited));
         put(byteLimited, 0, 2);
         assertThat(numbers(takingLarge.get())).isEqualTo(numbers(0, 2));
     }
@@ -64,7 +65,7 @@ class ChangeQueueTest {
         ChangeQueue queue = new ChangeQueue(NO_LIMIT, 1, 100, LONG_LINGER);
         FutureTask<Void> putting = start(() -> put(queue, 0, 3));
         for (int i = 0; i < 3; i++) {
-            assertThat(numbers(queue.take())).isEqualTo(List.of((long) i));
+            assertThat(numbers(take(queue))).isEqualTo(List.of((long) i));
         }
         putting.get();
     }
@@ -72,11 +73,11 @@ class ChangeQueueTest {
     @Test
     void returnsAvailableChangesAfterLinger() throws Exception {
         ChangeQueue queue = new ChangeQueue(NO_LIMIT, 0, 4, NO_LINGER);
-        assertThat(queue.take()).isEmpty();
+        assertThat(take(queue)).isEmpty();
         put(queue, 0, 6);
-        assertThat(numbers(queue.take())).isEqualTo(numbers(0, 4));
-        assertThat(numbers(queue.take())).isEqualTo(numbers(4, 6));
-        assertThat(queue.take()).isEmpty();
+        assertThat(numbers(take(queue))).isEqualTo(numbers(0, 4));
+        assertThat(numbers(take(queue))).isEqualTo(numbers(4, 6));
+        assertThat(take(queue)).isEmpty();
     }
 
     @Test
@@ -87,7 +88,7 @@ class ChangeQueueTest {
         put(queue, 0, 1);
         now.addAndGet(LONG_LINGER.toNanos());
         put(queue, 1, 2);
-        assertThat(numbers(queue.take())).isEqualTo(numbers(0, 2));
+        assertThat(numbers(queue.take(now.get()))).isEqualTo(numbers(0, 2));
     }
 
     @Test
@@ -96,9 +97,9 @@ class ChangeQueueTest {
         put(queue, 0, 3);
         FutureTask<Void> putting = new FutureTask<>(() -> put(queue, 3, 4));
         awaitWaiting(new Thread(putting));
-        assertThat(numbers(queue.take())).isEqualTo(numbers(0, 2));
+        assertThat(numbers(take(queue))).isEqualTo(numbers(0, 2));
         putting.get();
-        assertThat(numbers(queue.take())).isEqualTo(numbers(2, 4));
+        assertThat(numbers(take(queue))).isEqualTo(numbers(2, 4));
     }
 
     @Test
@@ -111,9 +112,9 @@ class ChangeQueueTest {
         assertThatThrownBy(putting::get)
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(InterruptedException.class);
-        assertThat(numbers(queue.take())).isEqualTo(numbers(0, 1));
+        assertThat(numbers(take(queue))).isEqualTo(numbers(0, 1));
         assertThatThrownBy(() -> put(queue, 2, 3)).isInstanceOf(InterruptedException.class);
-        assertThat(queue.take()).isEmpty();
+        assertThat(take(queue)).isEmpty();
     }
 
     @Test
@@ -122,11 +123,29 @@ class ChangeQueueTest {
         queue.putRow(change(0));
         queue.endTransaction();
         queue.putRow(change(1));
-        assertThat(numbers(queue.take())).containsExactly(0L);
+        assertThat(numbers(take(queue))).containsExactly(0L);
 
         queue.putRow(change(2));
         queue.endTransaction();
-        assertThat(numbers(queue.take())).containsExactly(1L, 2L);
+        assertThat(numbers(take(queue))).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void pauseHoldsBackAPartialBatchUntilItIsFull() throws Exception {
+        ChangeQueue queue = new ChangeQueue(NO_LIMIT, 0, 3, NO_LINGER);
+        put(queue, 0, 2);
+        FutureTask<List<WalChange>> taking =
+                new FutureTask<>(() -> queue.take(System.nanoTime() + LONG_LINGER.toNanos()));
+        Thread taker = new Thread(taking);
+        taker.setDaemon(true);
+        taker.start();
+        await().until(() -> taking.isDone() || taker.getState() == Thread.State.TIMED_WAITING);
+        put(queue, 2, 3);
+        assertThat(numbers(taking.get())).isEqualTo(numbers(0, 3));
+    }
+
+    private static List<WalChange> take(ChangeQueue queue) throws InterruptedException {
+        return queue.take(System.nanoTime());
     }
 
     private static void awaitWaiting(Thread thread) {

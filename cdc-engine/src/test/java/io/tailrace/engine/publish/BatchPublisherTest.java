@@ -70,6 +70,22 @@ class BatchPublisherTest {
     }
 
     @Test
+    void pausesOnlyAfterAKafkaCommitAndWhileATransactionIsOpen(Stack stack) throws Exception {
+        try (PublisherFixture fixture = new PublisherFixture(stack)) {
+            fixture.advanceTime(Duration.ofSeconds(1));
+            fixture.publish(1, RECENT);
+            assertThat(fixture.publisher.pauseNanos()).isPositive();
+
+            fixture.advanceTime(Duration.ofSeconds(1));
+            fixture.publish(0, RECENT);
+            assertThat(fixture.publisher.pauseNanos()).isZero();
+
+            assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
+            assertThat(fixture.publisher.pauseNanos()).isPositive();
+        }
+    }
+
+    @Test
     void smallBatchCommitsBacklogTransaction(Stack stack) throws Exception {
         try (PublisherFixture fixture = new PublisherFixture(stack)) {
             assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
@@ -178,6 +194,7 @@ class BatchPublisherTest {
                     new CaptureProgress(Clock.fixed(NOW, ZoneOffset.UTC), Optional::empty),
                     batch -> {},
                     this::onStep,
+                    true,
                     nanos::get);
         }
 

@@ -22,7 +22,8 @@ import org.apache.kafka.streams.StreamsConfig;
  */
 public final class StreamsSettings {
 
-    private static final int POLL_MILLIS = 10;
+    /** Records end a poll at once, and {@link CommitPacer} ends it for commits and timers. */
+    private static final int POLL_MILLIS = 100;
 
     /**
      * A send or commit that is unanswered for this long fails the thread, whose stores are then rebuilt. All rows of a

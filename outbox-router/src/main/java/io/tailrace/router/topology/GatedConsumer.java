@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.contract.Deadline;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -35,6 +36,10 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
     /** The stores close afterwards, so an unreachable broker must not use up the time of the stop. */
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(2);
 
+    /** How long a thread that only waits for records stays out of Kafka Streams' loop, which visits every task. */
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
+
+    private final BooleanSupplier isStopping;
     private final BooleanSupplier isGatePaused;
     private final Runnable beforeJoining;
     private final SubscriptionIntake subscriptions;
@@ -44,6 +49,9 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
     private final Set<TopicPartition> pausedByStreams = new HashSet<>();
 
     private boolean wasGatePaused;
+
+    /** Whether a rebalance has reached this consumer during the current poll. */
+    private boolean hasRebalanced;
 
     /**
      * @param beforeJoining runs before the consumer joins its group; may block or throw
@@ -58,6 +66,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             CommitPacer commits) {
         super(settings);
         this.isGatePaused = isGatePaused;
+        this.isStopping = isStopping;
         this.beforeJoining = beforeJoining;
         this.subscriptions = new SubscriptionIntake(this, offsetInitializer);
         this.commits = commits;
@@ -70,6 +79,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         super.subscribe(topics, new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+                hasRebalanced = true;
                 subscriptions.onAssigned(partitions);
                 GatedConsumer.super.pause(subscriptions.held());
                 listener.onPartitionsAssigned(partitions);
@@ -124,6 +134,7 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
     }
 
     private void forget(Collection<TopicPartition> unassigned) {
+        hasRebalanced = true;
         subscriptions.onRemoved(unassigned);
         pausedByStreams.removeAll(unassigned);
     }
@@ -143,8 +154,10 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             super.resume(toResume);
         }
         wasGatePaused = gatePaused;
+        hasRebalanced = false;
+        Duration extended = !timeout.isZero() && awaitsOnlyRecords() ? IDLE_TIMEOUT : timeout;
         try {
-            return departure.poll(() -> commits.poll(timeout, super::poll));
+            return departure.poll(() -> commits.poll(extended, limit -> pollInSteps(limit, timeout)));
         } catch (InvalidOffsetException e) {
             if (!subscriptions.onInvalidOffset(e)) {
                 throw e;
@@ -152,6 +165,32 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             super.pause(subscriptions.held());
             return ConsumerRecords.empty();
         }
+    }
+
+    /** Polls until there is something to do for Kafka Streams, and checks that after each step. */
+    private ConsumerRecords<byte[], byte[]> pollInSteps(Duration limit, Duration step) {
+        Deadline deadline = Deadline.after(limit);
+        Duration remaining = limit;
+        while (true) {
+            ConsumerRecords<byte[], byte[]> records = super.poll(remaining.compareTo(step) < 0 ? remaining : step);
+            remaining = deadline.remaining();
+            if (!records.isEmpty()
+                    || !records.nextOffsets().isEmpty()
+                    || remaining.toMillis() == 0
+                    || !awaitsOnlyRecords()) {
+                return records;
+            }
+        }
+    }
+
+    /** Kafka Streams pauses the partitions of a task until it is restored. */
+    private boolean awaitsOnlyRecords() {
+        return !hasRebalanced
+                && !wasGatePaused
+                && pausedByStreams.isEmpty()
+                && subscriptions.isSettled()
+                && !isGatePaused.getAsBoolean()
+                && !isStopping.getAsBoolean();
     }
 
     /** Kafka Streams commits through this method when it uses no transactions. */

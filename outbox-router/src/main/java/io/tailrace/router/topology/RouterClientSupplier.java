@@ -10,8 +10,10 @@ import io.tailrace.router.destination.DestinationRegistry;
 import io.tailrace.router.destination.IntakeGate;
 import io.tailrace.router.destination.RejectionTracker;
 import io.tailrace.router.destination.VerbatimRecords;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -33,6 +35,7 @@ import org.apache.kafka.streams.KafkaClientSupplier;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.internals.StreamsPartitionAssignor;
 import org.apache.kafka.streams.processor.internals.assignment.AssignorConfiguration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Supplies Kafka Streams with the router's customized producers, consumers and admin client.
@@ -93,7 +96,10 @@ public record RouterClientSupplier(
         // Kafka Streams always sets this.
         int maxPollRecords = Integer.parseInt(String.valueOf(settings.get(ConsumerConfig.MAX_POLL_RECORDS_CONFIG))
                 .strip());
-        CommitPacer commits = new CommitPacer(config.router().commitInterval(), maxPollRecords, System::nanoTime);
+        Optional<Duration> fixedInterval = config.router().pacesCommits()
+                ? Optional.empty()
+                : Optional.of(config.router().commitInterval());
+        CommitPacer commits = new CommitPacer(fixedInterval, maxPollRecords, System::nanoTime);
         return new GatedConsumer(
                 effective, gate::isPaused, isStopping, failureHandler::beforeJoining, offsetInitializer, commits);
     }
@@ -122,6 +128,7 @@ public record RouterClientSupplier(
         private final KeyPartitions partitions;
         private final OffsetJournal journal;
         private final boolean isTransactional;
+        private volatile @Nullable Exception sendFailure;
 
         RouterProducer(
                 Map<String, Object> settings,
@@ -135,13 +142,35 @@ public record RouterClientSupplier(
             this.isTransactional = settings.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG) != null;
         }
 
+        /**
+         * Kafka Streams flushes just before it names the offsets of a commit. That flush is put off, so that the
+         * journal's entries share the request of the records, for which the broker extends the transaction only once.
+         * A record that then fails still fails the commit.
+         */
+        @Override
+        public void flush() {
+            if (isTransactional && CommitPacer.isCommitRequested()) {
+                requireNothingDropped();
+            } else {
+                super.flush();
+            }
+        }
+
         @Override
         public void sendOffsetsToTransaction(
                 Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group) {
             failThreadOnTimeout(() -> {
-                super.sendOffsetsToTransaction(offsets, group);
                 journal.write(this, offsets);
+                // Not together with the offsets: the broker delays the second of two concurrent extensions.
+                super.flush();
+                super.sendOffsetsToTransaction(offsets, group);
             });
+            // Kafka Streams looked for failures before the flush. Checked last, because the call above tells it best
+            // whether this thread was fenced.
+            Exception failure = sendFailure;
+            if (failure != null) {
+                throw new KafkaException("a record of the router's transaction was not written", failure);
+            }
         }
 
         @Override
@@ -166,6 +195,7 @@ public record RouterClientSupplier(
         public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
             return super.send(partitions.assign(VerbatimRecords.unwrap(record), this), (metadata, error) -> {
                 if (error != null) {
+                    sendFailure = error;
                     tracker.onSendFailure(record, error);
                     // In a transaction, Kafka's producer itself refuses to commit after a failed send.
                     if (!isTransactional) {

@@ -73,7 +73,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
 
     @Override
     public void close() {
-        CommitPacer.onClose();
+        CommitPacer.onClose(context());
         GroupDeparture.onTaskClosing();
         TaskLaneMetrics taskMetrics = laneMetrics;
         if (taskMetrics != null) {
@@ -128,6 +128,7 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     private Cancellable schedule(TaskRouter taskRouter, long next) {
         long now = dependencies.clock().millis();
         long delayMillis = next <= now ? MIN_TIMER_MILLIS : Math.min(next - now, MAX_TIMER_MILLIS);
+        CommitPacer.onTimerSet(context(), Duration.ofMillis(delayMillis));
         return context()
                 .schedule(
                         Duration.ofMillis(delayMillis),

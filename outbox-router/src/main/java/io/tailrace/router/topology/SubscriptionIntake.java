@@ -115,6 +115,11 @@ final class SubscriptionIntake {
         return others.isEmpty();
     }
 
+    /** Whether {@link #update} has no partition to hold or release. */
+    boolean isSettled() {
+        return held.isEmpty() && states.snapshot().equals(seen);
+    }
+
     /** Called before each poll. Returns whether the held partitions have changed. */
     boolean update() {
         UncommittedReplies.forgetCommitted();

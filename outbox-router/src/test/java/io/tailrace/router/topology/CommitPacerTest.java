@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
@@ -121,7 +122,7 @@ class CommitPacerTest {
     @Test
     void closedTaskGetsNoRequest() {
         poll(1);
-        CommitPacer.onClose();
+        CommitPacer.onClose(task);
         poll(0);
         assertThat(task.committed()).isFalse();
     }
@@ -135,8 +136,52 @@ class CommitPacerTest {
         assertThat(task.committed()).isFalse();
     }
 
+    @Test
+    void pauseGrowsWithTheDurationOfRequestedCommits() {
+        pacer = new CommitPacer(Optional.empty(), FULL, () -> millis * 1_000_000);
+        for (int i = 0; i < 100; i++) {
+            millis += 1_000;
+            poll(0);
+            poll(1);
+            poll(0);
+            millis += 7;
+            CommitPacer.onCommit();
+        }
+        poll(0);
+        poll(1);
+        poll(0);
+        assertThat(timeouts).endsWith(7L);
+    }
+
+    @Test
+    void requestEndsWithItsCommitOrTheNextPoll() {
+        poll(1);
+        poll(0);
+        assertThat(CommitPacer.isCommitRequested()).isTrue();
+        poll(0);
+        assertThat(CommitPacer.isCommitRequested()).isFalse();
+
+        millis += 20;
+        poll(1);
+        poll(0);
+        assertThat(CommitPacer.isCommitRequested()).isTrue();
+        CommitPacer.onCommit();
+        assertThat(CommitPacer.isCommitRequested()).isFalse();
+    }
+
+    @Test
+    void pollEndsAtATimerAndBacksOffIfThatNeverFires() {
+        poll(0);
+        CommitPacer.onTimerSet(task, Duration.ofMillis(3));
+        for (int step : new int[] {0, 30, 4, 50}) {
+            millis += step;
+            poll(0);
+        }
+        assertThat(timeouts).endsWith(3L, 1L, 4L, 10L);
+    }
+
     private CommitPacer pacer(long intervalMillis) {
-        return new CommitPacer(Duration.ofMillis(intervalMillis), FULL, () -> millis * 1_000_000);
+        return new CommitPacer(Optional.of(Duration.ofMillis(intervalMillis)), FULL, () -> millis * 1_000_000);
     }
 
     private void commit() {

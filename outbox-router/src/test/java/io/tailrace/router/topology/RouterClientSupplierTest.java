@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.Admin;
@@ -57,7 +58,7 @@ class RouterClientSupplierTest {
                         () -> false,
                         () -> {},
                         new RouterOffsetInitializer(admin, config),
-                        new CommitPacer(Duration.ofMillis(20), 500, System::nanoTime))) {
+                        new CommitPacer(Optional.empty(), 500, System::nanoTime))) {
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);
             for (int i = 0; i < 5; i++) {

@@ -54,7 +54,9 @@ public final class RouterTestConfigs {
                         Duration.ofMillis(20),
                         1,
                         state,
-                        "router-1"),
+                        "router-1",
+                        false,
+                        true),
                 new ExecutorConfig(
                         4,
                         RetryPolicy.COMMANDS,

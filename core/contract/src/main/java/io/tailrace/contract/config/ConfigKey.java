@@ -39,6 +39,15 @@ record ConfigKey<T extends Comparable<? super T>>(
         return path.substring(path.lastIndexOf('.') + 1);
     }
 
+    /** The default of a key that has one without placeholders. */
+    T parsedDefault() {
+        try {
+            return type.parser().parse(Objects.requireNonNull(defaultValue, path));
+        } catch (ValueType.InvalidValueException e) {
+            throw new IllegalStateException("bug in Tailrace: the default of " + path + " is invalid", e);
+        }
+    }
+
     /** Checks a value that is passed to a configuration record. */
     void validate(T value) {
         if (!type.validator().test(Objects.requireNonNull(value, path))) {

@@ -190,12 +190,14 @@ final class ConfigKeys {
                     + " nothing to query, or to recover after losing the slot. The engine carries both forms in either"
                     + " mode.");
 
-    static final ConfigKey<Duration> POLL_INTERVAL = key(
-            "engine.poll-interval",
-            ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(5)),
-            Duration.ofMillis(5),
-            "How long the engine waits for more rows before it sends a batch that is not full. A longer wait"
-                    + " means fewer Kafka transactions under light load, and adds to the latency.");
+    static final ConfigKey<Duration> POLL_INTERVAL = add(ConfigKey.of(
+                    "engine.poll-interval",
+                    ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(5)),
+                    Duration.ofMillis(5),
+                    "How long the engine waits for more rows before it sends a batch that is not full. Without it, the"
+                            + " engine sends a row at once, and pauses after each commit for as long as its commits"
+                            + " warrant. Set it only to have fewer Kafka transactions, at the cost of latency.")
+            .inheriting("adapts to the load"));
     static final ConfigKey<Integer> MAX_BATCH_SIZE = key(
             "engine.max-batch-size",
             ValueType.NUMBER.between(1, 100_000),
@@ -290,13 +292,14 @@ final class ConfigKeys {
             "With `exactly-once`, the router writes in Kafka transactions, and consumers with"
                     + " `read_committed` see each event once. `at-least-once` saves a few milliseconds of latency, but a"
                     + " crash can repeat events or lose a waiting row. Give executors the same value.");
-    static final ConfigKey<Duration> COMMIT_INTERVAL = key(
-            "router.commit-interval",
-            ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(30)),
-            Duration.ofMillis(20),
-            "How often the router commits. Consumers see events only after a commit, so a shorter time lowers"
-                    + " the latency, at the cost of more transactions. Behind a backlog, the router extends it to as"
-                    + " much as 200 ms.");
+    static final ConfigKey<Duration> COMMIT_INTERVAL = add(ConfigKey.of(
+                    "router.commit-interval",
+                    ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(30)),
+                    Duration.ofMillis(20),
+                    "The least time between two commits of the router. Consumers see events only after a commit."
+                            + " Without it, the router commits what the engine has committed, and pauses for as long as"
+                            + " its commits warrant. Behind a backlog, the router extends it to as much as 200 ms.")
+            .inheriting("adapts to the load"));
     static final ConfigKey<Integer> THREADS = key(
             "router.threads",
             ValueType.NUMBER.between(1, 64),

@@ -135,12 +135,18 @@ public final class ConfigReader {
 
     private static Value<EngineConfig> readEngine(ConfigSection section) {
         return section.build(() -> new EngineConfig(
-                section.get(ConfigKeys.POLL_INTERVAL),
+                intervalOrNominal(section, ConfigKeys.POLL_INTERVAL),
                 section.get(ConfigKeys.MAX_BATCH_SIZE),
                 section.get(ConfigKeys.MAX_QUEUE_SIZE),
                 section.get(ConfigKeys.MAX_QUEUE_BYTES),
                 section.get(ConfigKeys.HEARTBEAT_INTERVAL),
-                section.get(ConfigKeys.ENGINE_STOP_TIMEOUT)));
+                section.get(ConfigKeys.ENGINE_STOP_TIMEOUT),
+                !section.has(ConfigKeys.POLL_INTERVAL.name())));
+    }
+
+    /** An interval that adapts still has a value, because the released records offer one. */
+    private static Duration intervalOrNominal(ConfigSection section, ConfigKey<Duration> key) {
+        return section.has(key.name()) ? section.get(key) : key.parsedDefault();
     }
 
     private static Value<RouterConfig> readRouter(
@@ -151,11 +157,12 @@ public final class ConfigReader {
                 routes.get(),
                 retry.get(),
                 section.get(ConfigKeys.GUARANTEE),
-                section.get(ConfigKeys.COMMIT_INTERVAL),
+                intervalOrNominal(section, ConfigKeys.COMMIT_INTERVAL),
                 section.get(ConfigKeys.THREADS),
                 Path.of(section.get(ConfigKeys.STATE_DIRECTORY)),
                 section.get(ConfigKeys.INSTANCE_ID),
-                section.get(ConfigKeys.STREAMS_ERROR_HEADERS)));
+                section.get(ConfigKeys.STREAMS_ERROR_HEADERS),
+                !section.has(ConfigKeys.COMMIT_INTERVAL.name())));
     }
 
     static Value<RetryPolicy> readRetry(ConfigSection section, ConfigKeys.RetryKeys keys) {

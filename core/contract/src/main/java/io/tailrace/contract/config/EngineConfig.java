@@ -5,12 +5,13 @@ import java.time.Duration;
 /**
  * Settings of the engine, which copies rows from the WAL to Kafka.
  *
- * @param pollInterval how long Debezium waits before it delivers a partial batch; a lower bound on latency
+ * @param pollInterval how long a partial batch waits for more rows; unused if {@code pacesCommits} is set
  * @param maxBatchSize maximum rows per batch
  * @param maxQueueSize maximum rows read ahead; must exceed {@code maxBatchSize}
  * @param maxQueueBytes maximum bytes read ahead; bounds heap use with large payloads
  * @param heartbeatInterval time between transactional heartbeats, which advance the slot while the tables are idle
  * @param stopTimeout how long shutdown waits for Debezium
+ * @param pacesCommits whether the time between commits adapts to what they cost
  */
 public record EngineConfig(
         Duration pollInterval,
@@ -18,7 +19,8 @@ public record EngineConfig(
         int maxQueueSize,
         long maxQueueBytes,
         Duration heartbeatInterval,
-        Duration stopTimeout) {
+        Duration stopTimeout,
+        boolean pacesCommits) {
 
     public EngineConfig {
         ConfigKeys.POLL_INTERVAL.validate(pollInterval);
@@ -31,5 +33,16 @@ public record EngineConfig(
             throw new IllegalArgumentException(
                     "max-queue-size (%d) must be more than max-batch-size (%d)".formatted(maxQueueSize, maxBatchSize));
         }
+    }
+
+    /** Creates settings with a fixed poll interval. */
+    public EngineConfig(
+            Duration pollInterval,
+            int maxBatchSize,
+            int maxQueueSize,
+            long maxQueueBytes,
+            Duration heartbeatInterval,
+            Duration stopTimeout) {
+        this(pollInterval, maxBatchSize, maxQueueSize, maxQueueBytes, heartbeatInterval, stopTimeout, false);
     }
 }

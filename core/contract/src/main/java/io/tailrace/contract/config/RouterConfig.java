@@ -11,11 +11,13 @@ import java.util.Objects;
  * @param routes the routing rules for events
  * @param retry retry policy of events whose rule has none
  * @param guarantee processing guarantee of the Kafka Streams topology
- * @param commitInterval time between commits, which a backlog extends up to 200 ms; trades latency against overhead
+ * @param commitInterval least time between commits, which a backlog extends up to 200 ms; replaced by a time that
+ *     adapts if {@code pacesCommits} is set
  * @param threads stream threads of this instance
  * @param stateDirectory directory of the state stores; must be persistent for fast restarts
  * @param instanceId static group member id; unique per instance and stable across restarts
  * @param streamsErrorHeaders whether dead letters also carry the error headers of Kafka Streams
+ * @param pacesCommits whether the time between commits adapts to what they cost
  */
 public record RouterConfig(
         RoutesConfig routes,
@@ -25,7 +27,8 @@ public record RouterConfig(
         int threads,
         Path stateDirectory,
         String instanceId,
-        boolean streamsErrorHeaders) {
+        boolean streamsErrorHeaders,
+        boolean pacesCommits) {
 
     /** The delivery guarantee for consumers of destination topics. */
     public enum Guarantee {
@@ -48,10 +51,31 @@ public record RouterConfig(
     /** Returns a copy with the given routes and default retry policy. */
     public RouterConfig with(RoutesConfig changed, RetryPolicy policy) {
         return new RouterConfig(
-                changed, policy, guarantee, commitInterval, threads, stateDirectory, instanceId, streamsErrorHeaders);
+                changed,
+                policy,
+                guarantee,
+                commitInterval,
+                threads,
+                stateDirectory,
+                instanceId,
+                streamsErrorHeaders,
+                pacesCommits);
     }
 
-    /** Creates settings without the error headers of Kafka Streams. */
+    /** Creates settings with a fixed commit interval. */
+    public RouterConfig(
+            RoutesConfig routes,
+            RetryPolicy retry,
+            Guarantee guarantee,
+            Duration commitInterval,
+            int threads,
+            Path stateDirectory,
+            String instanceId,
+            boolean streamsErrorHeaders) {
+        this(routes, retry, guarantee, commitInterval, threads, stateDirectory, instanceId, streamsErrorHeaders, false);
+    }
+
+    /** Creates settings with a fixed commit interval, and without the error headers of Kafka Streams. */
     public RouterConfig(
             RoutesConfig routes,
             RetryPolicy retry,

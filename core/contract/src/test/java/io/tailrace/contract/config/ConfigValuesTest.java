@@ -159,9 +159,9 @@ class ConfigValuesTest {
 
     @Test
     void engineDefaults() {
+        Duration five = Duration.ofSeconds(5);
         assertThat(DEFAULTS.engine())
-                .isEqualTo(new EngineConfig(
-                        Duration.ofMillis(5), 2048, 8192, 64 << 20, Duration.ofSeconds(5), Duration.ofSeconds(5)));
+                .isEqualTo(new EngineConfig(Duration.ofMillis(5), 2048, 8192, 64 << 20, five, five, true));
     }
 
     @Test
@@ -188,7 +188,9 @@ class ConfigValuesTest {
                         Duration.ofMillis(20),
                         1,
                         Path.of(".tailrace/state"),
-                        "tailrace-1"));
+                        "tailrace-1",
+                        false,
+                        true));
     }
 
     @Test

@@ -98,7 +98,8 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
         }
     }
 
-    private void requireNothingDropped() {
+    /** @throws KafkaException if this producer has dropped records */
+    protected final void requireNothingDropped() {
         Exception cause = dropCause;
         if (cause != null) {
             throw new KafkaException("work since the last commit must be repeated: " + cause.getMessage(), cause);

@@ -1,0 +1,31 @@
+package io.tailrace.broker.client;
+
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+
+/** Tells how busy the processors of this machine or container are. Thread-safe. */
+public final class ProcessorLoad {
+
+    /** The JVM reads several files for a sample, and averages over the time since the last one. */
+    private static final long SAMPLE_INTERVAL_NANOS = Duration.ofMillis(500).toNanos();
+
+    private static long sampledNanos = System.nanoTime() - SAMPLE_INTERVAL_NANOS;
+    private static double load;
+
+    private ProcessorLoad() {}
+
+    /** The share that was recently in use, from 0 to 1. It is 0 if the JVM cannot tell. */
+    public static synchronized double recent() {
+        long now = System.nanoTime();
+        if (now - sampledNanos >= SAMPLE_INTERVAL_NANOS) {
+            sampledNanos = now;
+            double sample = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                    ? system.getCpuLoad()
+                    : 0;
+            // An unknown load is negative or NaN.
+            load = sample > 0 ? Math.min(sample, 1) : 0;
+        }
+        return load;
+    }
+}
