@@ -109,6 +109,7 @@ public final class ApplicationStack {
                 EmbeddedBroker.builder()
                         .dataDirectory(data.resolve("kafka"))
                         .port(DevConfig.kafkaPort(config))
+                        .quickTransactions()
                         // Kafka's default, on which the application's own listeners and producers may rely.
                         .setting("auto.create.topics.enable", "true")
                         .setting(

@@ -121,6 +121,11 @@ public final class EmbeddedBroker extends EmbeddedServer {
             return this;
         }
 
+        /** Shortens the broker's wait for a transaction that follows another at once, as the manual recommends. */
+        public Builder quickTransactions() {
+            return setting("add.partitions.to.txn.retry.backoff.ms", "2");
+        }
+
         /** Sets the port advertised to clients, for example a proxy's. 0 advertises the broker's own port. */
         public Builder advertisedPort(int value) {
             this.advertisedPort = value;

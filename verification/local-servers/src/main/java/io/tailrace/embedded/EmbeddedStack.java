@@ -23,6 +23,7 @@ public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) im
                 EmbeddedBroker.builder()
                         .dataDirectory(directory.resolve("kafka"))
                         .port(brokerPort)
+                        .quickTransactions()
                         .stopOnExit(stopOnExit));
     }
 
