@@ -278,7 +278,6 @@ final class EngineRun {
                 progress,
                 metrics::recordBatch,
                 listener,
-                config.engine().pacesCommits(),
                 System::nanoTime);
         publisher = batchPublisher;
         Properties settings = DebeziumSettings.of(
@@ -299,7 +298,9 @@ final class EngineRun {
                 Long.toString(
                         min(STATUS_INTERVAL, walSenderTimeout.dividedBy(3)).toMillis()));
         progress.onRunStart();
-        WalStream walStream = new WalStream(batchPublisher::committed, facts.tables(), settings, batchPublisher);
+        // A configured poll interval replaces the publisher's pauses.
+        WalStream.ChangeSink sink = config.engine().pacesCommits() ? batchPublisher : batchPublisher::accept;
+        WalStream walStream = new WalStream(batchPublisher::committed, facts.tables(), settings, sink);
         stream = walStream;
         var unused = walStream.ended().thenAccept(cause -> ended.complete(FailureMessages.describe(cause)));
         walStream.start();

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Publishes batches of WAL changes to the raw topics, in one Kafka transaction with the new position. Rows that Kafka
  * already has are skipped. A position may be confirmed to the slot only after the commit, so a crash loses no rows.
  *
- * <p>A {@link CommitPace} sets the pause after each commit, unless the poll interval is configured.
+ * <p>A {@link CommitPace} sets the pause after each commit.
  *
  * <p>During a backlog one transaction spans several batches. A transaction touches every partition, so it costs the
  * broker as much as a thousand rows.
@@ -61,7 +61,6 @@ public final class BatchPublisher implements WalStream.ChangeSink {
     private static final double PAUSE_PER_COMMIT = 2;
 
     private final CommitPace pace = new CommitPace(PAUSE_PER_COMMIT, ProcessorLoad::recent);
-    private final boolean pacesCommits;
     private final ChangeMapper mapper;
     private final ResumeCursor cursor;
     private final RawProducer producer;
@@ -95,9 +94,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
             CaptureProgress progress,
             Consumer<BatchStats> onCommit,
             BatchListener listener,
-            boolean pacesCommits,
             LongSupplier nanoTime) {
-        this.pacesCommits = pacesCommits;
         this.lastCommitNanos = nanoTime.getAsLong();
         this.mapper = Objects.requireNonNull(mapper);
         this.cursor = Objects.requireNonNull(cursor);
@@ -149,9 +146,6 @@ public final class BatchPublisher implements WalStream.ChangeSink {
 
     @Override
     public long pauseNanos() {
-        if (!pacesCommits) {
-            return 0;
-        }
         return pending.commits.isEmpty()
                 ? Math.max(0, lastCommitNanos + pace.pauseNanos() - nanoTime.getAsLong())
                 : BACKLOG_PAUSE_NANOS;

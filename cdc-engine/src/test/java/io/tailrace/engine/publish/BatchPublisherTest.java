@@ -194,7 +194,6 @@ class BatchPublisherTest {
                     new CaptureProgress(Clock.fixed(NOW, ZoneOffset.UTC), Optional::empty),
                     batch -> {},
                     this::onStep,
-                    true,
                     nanos::get);
         }
 

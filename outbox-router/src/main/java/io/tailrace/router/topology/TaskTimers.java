@@ -1,7 +1,6 @@
 package io.tailrace.router.topology;
 
 import java.util.IdentityHashMap;
-import java.util.Map;
 import org.apache.kafka.streams.processor.api.ProcessingContext;
 
 /**
@@ -13,7 +12,7 @@ final class TaskTimers {
     /** @param atNanos when the timer is due, or when it was first seen to be overdue */
     private record Timer(long atNanos, boolean hasHadTurn) {}
 
-    private final Map<ProcessingContext, Timer> timers = new IdentityHashMap<>();
+    private final IdentityHashMap<ProcessingContext, Timer> timers = new IdentityHashMap<>();
 
     /** Replaces the task's timer. */
     void set(ProcessingContext task, long atNanos) {
