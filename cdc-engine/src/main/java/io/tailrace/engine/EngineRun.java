@@ -298,7 +298,9 @@ final class EngineRun {
                 Long.toString(
                         min(STATUS_INTERVAL, walSenderTimeout.dividedBy(3)).toMillis()));
         progress.onRunStart();
-        WalStream walStream = new WalStream(batchPublisher::committed, facts.tables(), settings, batchPublisher);
+        // A configured poll interval replaces the publisher's pauses.
+        WalStream.ChangeSink sink = config.engine().pacesCommits() ? batchPublisher : batchPublisher::accept;
+        WalStream walStream = new WalStream(batchPublisher::committed, facts.tables(), settings, sink);
         stream = walStream;
         var unused = walStream.ended().thenAccept(cause -> ended.complete(FailureMessages.describe(cause)));
         walStream.start();
