@@ -40,6 +40,9 @@ public final class RecordDecoder {
             RecordKind.DONE, List.of(TURN),
             RecordKind.DEAD, List.of(TURN)));
 
+    private static final List<HeaderName> IDENTITY_HEADERS =
+            List.of(HeaderName.CE_ID, HeaderName.CE_TYPE, HeaderName.CE_SOURCE);
+
     private final Set<RecordKind> kinds;
     private final boolean isRaw;
 
@@ -70,28 +73,31 @@ public final class RecordDecoder {
 
     public DecodeResult decode(RawRecord record) {
         Headers headers = record.headers();
-        Optional<RecordKind> kind = headers.kind().filter(kinds::contains);
-        if (kind.isEmpty()) {
+        RecordKind kind = headers.kind().orElse(null);
+        if (kind == null || !kinds.contains(kind)) {
             return malformed(
                     record, "record kind '%s' is not expected on this topic".formatted(record.text(HeaderName.KIND)));
         }
-        if (headers.text(HeaderName.REASON).isPresent() && (isRaw || isIncomplete(record, kind.get()))) {
-            return rejectedEarlier(record, kind.get());
+        if (headers.has(HeaderName.REASON) && (isRaw || isIncomplete(record, kind))) {
+            return rejectedEarlier(record, kind);
         }
-        Optional<String> problem = validate(record, kind.get());
+        String rowId = record.text(HeaderName.CE_ID);
+        Optional<String> problem = validate(record, kind, rowId);
         if (problem.isPresent()) {
             return malformed(record, problem.get());
         }
-        return seqOf(record, kind.get())
-                .<DecodeResult>map(seq -> new DecodedRecord(
-                        record,
-                        kind.get(),
-                        record.text(HeaderName.CE_ID),
-                        record.text(HeaderName.CE_TYPE),
-                        record.text(HeaderName.CE_SOURCE),
-                        headers.text(HeaderName.CE_PARTITIONKEY).orElse(null),
-                        seq))
-                .orElseGet(() -> malformed(record, "header tailrace-seq is missing or invalid"));
+        Optional<Place> seq = seqOf(record, kind);
+        if (seq.isEmpty()) {
+            return malformed(record, "header tailrace-seq is missing or invalid");
+        }
+        return new DecodedRecord(
+                record,
+                kind,
+                rowId,
+                record.text(HeaderName.CE_TYPE),
+                record.text(HeaderName.CE_SOURCE),
+                headers.textOrNull(HeaderName.CE_PARTITIONKEY),
+                seq.get());
     }
 
     /** Wraps a record whose processing hit a bug, so that it becomes a dead letter. */
@@ -100,17 +106,17 @@ public final class RecordDecoder {
                 record, rowIdOf(record), Reason.TIMER_ERROR, bug, FailureStage.ROUTE.text(), readableSeq(record));
     }
 
-    private static Optional<String> validate(RawRecord record, RecordKind kind) {
+    private static Optional<String> validate(RawRecord record, RecordKind kind, String rowId) {
         Headers headers = record.headers();
         if (record.key() == null) {
             return Optional.of("the record has no key");
         }
-        for (HeaderName name : List.of(HeaderName.CE_ID, HeaderName.CE_TYPE, HeaderName.CE_SOURCE)) {
-            if (headers.text(name).isEmpty()) {
+        for (HeaderName name : IDENTITY_HEADERS) {
+            if (!headers.has(name)) {
                 return Optional.of("header " + name.key() + " is missing");
             }
         }
-        if (headers.text(HeaderName.CE_ID).filter(String::isEmpty).isPresent()) {
+        if (rowId.isEmpty()) {
             return Optional.of("the row id is empty");
         }
         for (HeaderName name : REQUIRED_HEADERS.getOrDefault(kind, List.of())) {
@@ -125,7 +131,7 @@ public final class RecordDecoder {
     private static boolean isReadable(Headers headers, HeaderName name) {
         return switch (name) {
             case PLACE -> headers.place(name).isPresent();
-            case CONTROL -> headers.text(name).isPresent();
+            case CONTROL -> headers.has(name);
             default -> headers.longValue(name).isPresent();
         };
     }
@@ -135,11 +141,15 @@ public final class RecordDecoder {
      * both.
      */
     private static Optional<Place> seqOf(RawRecord record, RecordKind kind) {
-        Optional<Place> whole = record.headers().place(HeaderName.SEQ);
-        if (whole.isPresent() || !isRawKind(kind)) {
-            return whole;
+        String text = record.text(HeaderName.SEQ);
+        if (text.indexOf(':') >= 0 || !isRawKind(kind)) {
+            return Place.parse(text);
         }
-        return Place.parse(record.text(HeaderName.SEQ) + ":" + record.offset());
+        try {
+            return Place.ifInRange(Integer.parseInt(text), record.offset());
+        } catch (NumberFormatException e) {
+            return Optional.empty();
+        }
     }
 
     private static boolean isRawKind(RecordKind kind) {

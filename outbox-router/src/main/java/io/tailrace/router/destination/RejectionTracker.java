@@ -106,6 +106,9 @@ public final class RejectionTracker {
     private final Map<String, TopicPause> pauses = new HashMap<>();
     private boolean disableBatching;
 
+    /** Spares each record the lock until Kafka first rejects one. */
+    private volatile boolean hasSeenRejection;
+
     /** @param clockMillis a monotonic clock */
     public RejectionTracker(LongSupplier clockMillis) {
         this.clockMillis = clockMillis;
@@ -116,14 +119,22 @@ public final class RejectionTracker {
     }
 
     /** Returns the earlier rejection of this record, if any. */
-    public synchronized Optional<BrokerRejection> rejectionOf(OutgoingRecord record) {
+    public Optional<BrokerRejection> rejectionOf(OutgoingRecord record) {
+        return hasSeenRejection ? findRejection(record) : Optional.empty();
+    }
+
+    /** Returns the reason if writes to the topic are currently paused. */
+    public Optional<String> rejectionOf(String topic) {
+        return hasSeenRejection ? findPause(topic) : Optional.empty();
+    }
+
+    private synchronized Optional<BrokerRejection> findRejection(OutgoingRecord record) {
         return rejectedRecords.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(rejectedRecords.get(RecordId.rejectionOf(record.topic(), record.headers())));
     }
 
-    /** Returns the reason if writes to the topic are currently paused. */
-    public synchronized Optional<String> rejectionOf(String topic) {
+    private synchronized Optional<String> findPause(String topic) {
         TopicPause pause = pauses.get(topic);
         if (pause != null && clockMillis.getAsLong() > pause.expiresAt()) {
             pauses.remove(topic);
@@ -136,6 +147,7 @@ public final class RejectionTracker {
 
     private synchronized void recordRejection(
             ProducerTracker sender, ProducerRecord<byte[], byte[]> record, FailureKind kind, Exception error) {
+        hasSeenRejection = true;
         RecordId row = RecordId.rejectionOf(record.topic(), KafkaHeaders.fromKafka(record.headers()));
         RecordId firstRejected = sender.firstRejected;
         if (firstRejected != null) {

@@ -28,6 +28,7 @@ import io.tailrace.router.state.DueIndex;
 import io.tailrace.router.state.SourceEpochs;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,12 +83,12 @@ final class CommandFlow {
     }
 
     private Plan scheduleOrReject(DecodedRecord command) {
-        return task.decider
-                .validateCommandName(command)
-                .map(problem -> ErrorDetails.of(Reason.NAME_INVALID.text(), problem))
-                .map(error ->
-                        reject(command.record(), command.seq(), Reason.NAME_INVALID, error, FailureStage.DECIDE.text()))
-                .orElseGet(() -> schedule(command, command.record(), command.notBefore(), false));
+        Optional<String> problem = task.decider.validateCommandName(command);
+        if (problem.isEmpty()) {
+            return schedule(command, command.record(), command.notBefore(), false);
+        }
+        ErrorDetails error = ErrorDetails.of(Reason.NAME_INVALID.text(), problem.get());
+        return reject(command.record(), command.seq(), Reason.NAME_INVALID, error, FailureStage.DECIDE.text());
     }
 
     /**
@@ -95,16 +96,18 @@ final class CommandFlow {
      * must not change commit order. It is dispatched immediately if it was due at its commit and no earlier command
      * waits. A command that is never due is not stored, since a change to its row brings a new record.
      *
+     * @param record the command's own record, unless this is a change
      * @param isChange whether an existing row was changed; its scheduled entry is then replaced or removed
      */
     private Plan schedule(DecodedRecord command, RawRecord record, long at, boolean isChange) {
         long now = task.now();
         DueClock clock = task.dueIndex.clock();
-        long committed = committedAt(record, now);
+        OptionalLong commitTime = CommitTime.of(record.headers());
+        long committed = committedAt(commitTime, now);
         boolean isDue = at <= now && (at <= committed || command.orderingKey() == null);
         boolean isImmediate = isDue && !task.dueIndex.isDue(clock.limit(now));
         if (isImmediate && !isChange) {
-            return dispatchOrReject(record, at);
+            return dispatch(command, lateness(commitTime, at, now));
         }
         long position = isDue ? clock.queuePosition(committed, now) : at;
         DueEntry.Command entry =
@@ -126,7 +129,11 @@ final class CommandFlow {
 
     /** The commit time of a raw record, rounded up as run_at is. */
     static long committedAt(RawRecord record, long fallback) {
-        return CommitTime.of(record.headers()).orElse(fallback) + 1;
+        return committedAt(CommitTime.of(record.headers()), fallback);
+    }
+
+    private static long committedAt(OptionalLong commitTime, long fallback) {
+        return commitTime.orElse(fallback) + 1;
     }
 
     private Runnable unschedule(DecodedRecord command) {
@@ -134,25 +141,26 @@ final class CommandFlow {
     }
 
     private Plan dispatchOrReject(RawRecord record, long dueAt) {
-        return STORED_DECODER.decode(record).match(command -> dispatch(command, dueAt), this::onMalformed);
+        Duration lateness = lateness(CommitTime.of(record.headers()), dueAt, task.now());
+        return STORED_DECODER.decode(record).match(command -> dispatch(command, lateness), this::onMalformed);
     }
 
     /**
      * Sends the command with the current epoch in its {@code tailrace-seq} header. Executors build the row's place from
      * that epoch, so an older one would let the command overtake waiting rows.
      */
-    private Plan dispatch(DecodedRecord command, long dueAt) {
+    private Plan dispatch(DecodedRecord command, Duration lateness) {
         Place seq = epochs.current(command.source(), command.seq());
         return Plan.send(RouterRecords.dueCommand(command, seq, dueTopic), () -> {
             epochs.recordDispatch(command.source(), seq);
-            task.metrics.recordDueCommand(Topics.COMMANDS, lateness(command, dueAt));
+            task.metrics.recordDueCommand(Topics.COMMANDS, lateness);
         });
     }
 
     /** The delay since the due time, or since the commit if that is later. Zero for a command without a time. */
-    private Duration lateness(DecodedRecord command, long dueAt) {
-        long since = Math.max(dueAt, CommitTime.of(command.record().headers()).orElse(0));
-        return dueAt > 0 ? Duration.ofMillis(Math.max(0, task.now() - since)) : Duration.ZERO;
+    private static Duration lateness(OptionalLong commitTime, long dueAt, long now) {
+        long since = Math.max(dueAt, commitTime.orElse(0));
+        return dueAt > 0 ? Duration.ofMillis(Math.max(0, now - since)) : Duration.ZERO;
     }
 
     private Plan onControl(DecodedRecord control) {

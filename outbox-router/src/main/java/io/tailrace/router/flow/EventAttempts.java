@@ -112,10 +112,11 @@ final class EventAttempts extends LaneFlow {
 
     private Attempt attempt(LaneKey lane, LaneRow row, DecodedRecord event) {
         int attempts = row.status().attempts();
-        RoutingDecision decision = task.decider.decide(
-                markLate(lane, event), attempts, timesFoundDown(row), task.now(), jitter.nextDouble());
+        long now = task.now();
+        RoutingDecision decision =
+                task.decider.decide(markLate(lane, event), attempts, timesFoundDown(row), now, jitter.nextDouble());
         if (decision instanceof RoutingDecision.Publish publish) {
-            return publish(lane, row, event, publish);
+            return publish(lane, row, event, publish, now);
         }
         if (decision instanceof RoutingDecision.Wait wait) {
             return waitForDestination(row, event, wait);
@@ -141,13 +142,13 @@ final class EventAttempts extends LaneFlow {
         return event.with(isLate ? headers.with(HeaderName.LATE, "true") : headers.without(HeaderName.LATE));
     }
 
-    private Attempt publish(LaneKey lane, LaneRow row, DecodedRecord event, RoutingDecision.Publish publish) {
-        List<OutgoingRecord> records = new ArrayList<>(publish.records());
+    private Attempt publish(LaneKey lane, LaneRow row, DecodedRecord event, RoutingDecision.Publish publish, long now) {
+        List<OutgoingRecord> records = new ArrayList<>(publish.records().size() + 2);
+        records.addAll(publish.records());
         if (publish.audited()) {
             records.add(task.policies.redactor().auditCopy(event, publish.records()));
         }
         task.policies.redactor().eventScrubRequest(event).ifPresent(records::add);
-        long now = task.now();
         long committed = CommitTime.of(event.record().headers()).orElse(now);
         Plan plan = Plan.send(records, () -> {
             if (event.orderingKey() != null) {

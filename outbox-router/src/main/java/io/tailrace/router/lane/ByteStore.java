@@ -4,6 +4,7 @@ import io.tailrace.contract.record.Bytes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A key-value state store of one Kafka Streams task, sorted by the bytes of its keys. */
@@ -30,7 +31,13 @@ public interface ByteStore {
     /** The first non-null result for the entries between two keys, both included. {@code read} must not write to the store. */
     <T> @Nullable T find(Bytes from, @Nullable Bytes to, Finder<T> read);
 
-    long estimatedSize();
+    /** Visits the entries between two keys, both included. {@code action} must not write to the store. */
+    default void forEach(Bytes from, @Nullable Bytes to, Consumer<Entry> action) {
+        find(from, to, entry -> {
+            action.accept(entry);
+            return null;
+        });
+    }
 
     /** Returns at most {@code limit} entries, starting at {@code key} inclusive. */
     default List<Entry> scanFrom(Bytes key, int limit) {

@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LaneStore {
 
-    /** Reading this many lanes takes milliseconds. */
-    private static final int MAX_COUNTED_LANES = 10_000;
-
     private static final int SCAN_BATCH_SIZE = 1_000;
     private static final Place FIRST = new Place(0, 0);
     private static final Place LAST = Place.unpacked(Long.MAX_VALUE);
@@ -32,8 +29,7 @@ public final class LaneStore {
     private final LaneTimers timers;
     private final InputLimits inputLimits;
     private final TaskLaneMetrics metrics;
-    private final boolean isCountExact;
-    private long count;
+    private final KeyFilter keys = new KeyFilter();
 
     /**
      * @param inputLimits drops the payload of rows that were stored under a higher size limit, since they will be written
@@ -46,28 +42,32 @@ public final class LaneStore {
         this.timers = timers;
         this.inputLimits = inputLimits;
         this.metrics = metrics;
-        for (ByteStore.Entry entry : lanes.scanFrom(ByteStore.START, MAX_COUNTED_LANES)) {
+        lanes.forEach(ByteStore.START, null, entry -> {
             Lane lane = LaneCodec.lane(entry.value());
-            count++;
+            keys.add(entry.key());
             metrics.onKeyBlocked(lane.blockedSince());
             metrics.rows(lane.rows(), lane.bytes());
             metrics.addStoppedKeys(stoppedKeys(lane));
-        }
-        isCountExact = count < MAX_COUNTED_LANES;
-        if (!isCountExact) {
-            metrics.useEstimates(lanes.estimatedSize(), rows.estimatedSize());
-        }
+        });
     }
 
-    /** Called for every event. Reads nothing while the task has no lanes. */
     boolean contains(LaneKey key) {
-        return !(isCountExact && count == 0) && lanes.get(key.bytes()) != null;
+        return read(key) != null;
     }
 
     @Nullable
     Lane lane(LaneKey key) {
-        Bytes value = lanes.get(key.bytes());
+        Bytes value = read(key);
         return value == null ? null : LaneCodec.lane(value);
+    }
+
+    /** Called for every event, and most keys have no lane. */
+    private @Nullable Bytes read(LaneKey key) {
+        if (keys.isEmpty()) {
+            return null;
+        }
+        Bytes encoded = key.bytes();
+        return keys.mayContain(encoded) ? lanes.get(encoded) : null;
     }
 
     @Nullable
@@ -130,13 +130,13 @@ public final class LaneStore {
         if (after == null) {
             if (before != null) {
                 lanes.delete(key.bytes());
-                count--;
+                keys.remove(key.bytes());
                 metrics.onKeyUnblocked(before.blockedSince(), now);
                 metrics.rows(-before.rows(), -before.bytes());
             }
         } else if (before == null) {
+            keys.add(key.bytes());
             lanes.put(key.bytes(), LaneCodec.lane(after));
-            count++;
             metrics.onKeyBlocked(after.blockedSince());
             metrics.rows(after.rows(), after.bytes());
         } else if (!after.equals(before)) {

@@ -53,6 +53,9 @@ public final class RouterMetrics {
     /** Cached, because a registry lookup is significant next to the microseconds that a row takes. */
     private final Map<String, List<Counter>> counters = new ConcurrentHashMap<>();
 
+    /** Every row increments these, so they are found without building a key. */
+    private final Map<String, List<Counter>> routedByChannel = new ConcurrentHashMap<>();
+
     /** Registers the meters eagerly, so that rates start from zero and include the first row. */
     public RouterMetrics(MeterRegistry registry, InstantSource clock) {
         this.registry = registry;
@@ -198,7 +201,10 @@ public final class RouterMetrics {
     }
 
     private List<Counter> routedCounters(String channel) {
-        return counters("routed", "Rows routed", channel);
+        List<Counter> known = routedByChannel.get(channel);
+        return known != null
+                ? known
+                : routedByChannel.computeIfAbsent(channel, any -> counters("routed", "Rows routed", channel));
     }
 
     private List<Counter> retryCounters(String channel) {

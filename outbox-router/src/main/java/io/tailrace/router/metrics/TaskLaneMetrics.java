@@ -12,6 +12,11 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class TaskLaneMetrics {
 
+    /** Further instants are rounded down, so that millions of blocked keys take little memory. */
+    private static final int MAX_EXACT_INSTANTS = 10_000;
+
+    private static final long ROUNDING_MILLIS = 10_000;
+
     private final Timer blocked;
     private final AtomicLong keys = new AtomicLong();
     private final AtomicLong stoppedKeys = new AtomicLong();
@@ -25,31 +30,30 @@ public final class TaskLaneMetrics {
         this.blocked = blocked;
     }
 
-    /** Raises the counts to the stores' estimates, for a task with too many lanes to count at startup. */
-    public void useEstimates(long estimatedKeys, long estimatedRows) {
-        keys.set(Math.max(keys.get(), estimatedKeys));
-        rows.set(Math.max(rows.get(), estimatedRows));
-    }
-
     public void commands(long count) {
         commands.set(count);
     }
 
     public void onKeyBlocked(long blockedAt) {
         keys.incrementAndGet();
-        keysByBlockedAt.merge(blockedAt, 1, Integer::sum);
+        boolean isExact = keysByBlockedAt.size() < MAX_EXACT_INSTANTS;
+        keysByBlockedAt.merge(
+                isExact ? blockedAt : blockedAt - Math.floorMod(blockedAt, ROUNDING_MILLIS), 1, Integer::sum);
     }
 
     public void onKeyUnblocked(long blockedAt, long now) {
         keys.decrementAndGet();
-        keysByBlockedAt.computeIfPresent(blockedAt, (at, count) -> count == 1 ? null : count - 1);
+        // The instant may have been rounded down. Taking the nearest leaves every other key one at or before its own.
+        Long counted = keysByBlockedAt.floorKey(blockedAt);
+        if (counted != null) {
+            keysByBlockedAt.computeIfPresent(counted, (at, count) -> count == 1 ? null : count - 1);
+        }
         blocked.record(Duration.ofMillis(Math.max(0, now - blockedAt)));
     }
 
-    /** Never counts below zero, so that a key that was not counted at startup cannot hide a later one. */
     public void addStoppedKeys(int delta) {
         if (delta != 0) {
-            stoppedKeys.set(Math.max(0, stoppedKeys.get() + delta));
+            stoppedKeys.addAndGet(delta);
         }
     }
 
@@ -59,7 +63,7 @@ public final class TaskLaneMetrics {
     }
 
     long keys() {
-        return Math.max(0, keys.get());
+        return keys.get();
     }
 
     long stoppedKeys() {

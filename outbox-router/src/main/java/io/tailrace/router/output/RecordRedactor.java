@@ -26,25 +26,35 @@ import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Removes secrets from audit copies and dead letters, and builds the requests to scrub finished rows.
- *
- * @param maxBytes the record size limit of the audit feed
- * @param scrubs whether scrubbing is enabled
- * @param subscriptions their handlers may still need the row of a delivered event
  */
-public record RecordRedactor(
-        Secrets secrets, Topics topics, int maxBytes, boolean scrubs, List<SubscriptionConfig> subscriptions) {
+public final class RecordRedactor {
 
-    public RecordRedactor {
-        Objects.requireNonNull(secrets, "secrets");
-        Objects.requireNonNull(topics, "topics");
-        subscriptions = List.copyOf(subscriptions);
+    private final Secrets secrets;
+    private final Topics topics;
+    private final String auditFeed;
+    private final int maxBytes;
+    private final boolean scrubs;
+    private final List<SubscriptionConfig> subscriptions;
+
+    /**
+     * @param maxBytes the record size limit of the audit feed
+     * @param scrubs whether scrubbing is enabled
+     * @param subscriptions their handlers may still need the row of a delivered event
+     */
+    public RecordRedactor(
+            Secrets secrets, Topics topics, int maxBytes, boolean scrubs, List<SubscriptionConfig> subscriptions) {
+        this.secrets = secrets;
+        this.topics = topics;
+        this.auditFeed = topics.auditFeed();
+        this.maxBytes = maxBytes;
+        this.scrubs = scrubs;
+        this.subscriptions = List.copyOf(subscriptions);
     }
 
     /**
@@ -56,21 +66,30 @@ public record RecordRedactor(
     public OutgoingRecord auditCopy(DecodedRecord event, List<OutgoingRecord> delivered) {
         OutgoingRecord first = delivered.get(0);
         SecretPaths paths = secrets.ofEvent(event.name());
-        Headers.Builder headers = paths.redact(first.headers()).toBuilder()
-                .put(DESTINATION, delivered.stream().map(OutgoingRecord::topic).collect(Collectors.joining(",")));
+        String destinations = delivered.size() == 1
+                ? first.topic()
+                : delivered.stream().map(OutgoingRecord::topic).collect(Collectors.joining(","));
+        Headers.Builder headers = paths.redact(first.headers()).toBuilder().put(DESTINATION, destinations);
         Bytes payload = first.value();
         if (payload == null) {
             return auditRecord(event, null, headers.put(PayloadForm.NULL));
         }
-        return paths.redact(payload, first.headers().text(CONTENT_TYPE).orElse(null))
-                .map(redacted -> auditRecord(event, redacted, headers.put(PayloadForm.INLINE)))
-                // Redaction can enlarge the payload: null is longer than a digit.
-                .filter(copy -> copy.sizeOnWire() <= maxBytes)
-                .orElseGet(() -> auditRecord(event, null, headers.put(PayloadForm.OMITTED)));
+        Bytes redacted = paths.arePartOfThePayload()
+                ? paths.redact(payload, first.headers().text(CONTENT_TYPE).orElse(null))
+                        .orElse(null)
+                : payload;
+        if (redacted != null) {
+            OutgoingRecord copy = auditRecord(event, redacted, headers.put(PayloadForm.INLINE));
+            // Redaction can enlarge the payload: null is longer than a digit.
+            if (copy.sizeOnWire() <= maxBytes) {
+                return copy;
+            }
+        }
+        return auditRecord(event, null, headers.put(PayloadForm.OMITTED));
     }
 
     private OutgoingRecord auditRecord(DecodedRecord event, @Nullable Bytes value, Headers.Builder headers) {
-        return new OutgoingRecord(topics.auditFeed(), event.record().key(), value, headers.build());
+        return new OutgoingRecord(auditFeed, event.record().key(), value, headers.build());
     }
 
     /**

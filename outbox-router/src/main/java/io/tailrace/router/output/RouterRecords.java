@@ -153,7 +153,7 @@ public final class RouterRecords {
     private static Headers.Builder keepDeliveryHeaders(RawRecord record, List<HeaderName> kept) {
         Headers.Builder headers = record.headers().withoutDelivery().toBuilder();
         for (HeaderName name : kept) {
-            headers.putIfPresent(name, record.headers().text(name).orElse(null));
+            headers.putIfPresent(name, record.headers().textOrNull(name));
         }
         return headers;
     }

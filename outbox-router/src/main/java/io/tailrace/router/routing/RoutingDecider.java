@@ -1,5 +1,6 @@
 package io.tailrace.router.routing;
 
+import io.tailrace.contract.BoundedCache;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;

@@ -1,5 +1,6 @@
 package io.tailrace.router.routing;
 
+import io.tailrace.contract.BoundedCache;
 import io.tailrace.contract.config.RouteValidator;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Rule;

@@ -4,6 +4,7 @@ import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.lane.ByteStore;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,14 +54,11 @@ public record HistorySection(ByteStore store, Section section) {
     }
 
     public void forEachValue(Consumer<ByteReader> value) {
-        store.find(key().toBytes(), end(), entry -> {
-            value.accept(reader(entry.value()));
-            return null;
-        });
+        forEach((key, reader) -> value.accept(reader));
     }
 
-    boolean isEmpty() {
-        return store.find(key().toBytes(), end(), entry -> entry) == null;
+    void forEach(BiConsumer<Bytes, ByteReader> action) {
+        store.forEach(key().toBytes(), end(), entry -> action.accept(entry.key(), reader(entry.value())));
     }
 
     /** The value of a section that holds a single instant; 0 if there is none. */

@@ -5,6 +5,7 @@ import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.lane.ByteStore;
+import io.tailrace.router.lane.KeyFilter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * as late. Destination offsets cannot tell this, because compaction and retention remove records.
  *
  * <p>Only keys with dead letters have an entry. Rows of a key are delivered in order, so the entry is written once per
- * dead letter and once for the first newer delivery. Other rows cost one read, or none while the task has no entries.
- * For use by one stream thread at a time.
+ * dead letter and once for the first newer delivery. A {@link KeyFilter} holds the keys that still
+ * await that delivery, so other rows cost no read. For use by one stream thread at a time.
  */
 public final class LateReplayTracker {
 
@@ -23,14 +24,30 @@ public final class LateReplayTracker {
      * @param delivered the highest recorded place delivered since; null if none
      */
     private record KeyHistory(
-            int deadLetters, Place lastDead, @Nullable Place delivered) {}
+            int deadLetters, Place lastDead, @Nullable Place delivered) {
+
+        static KeyHistory read(ByteReader in) {
+            int deadLetters = in.readVarint();
+            Place lastDead = Place.unpacked(in.readVarlong());
+            return new KeyHistory(deadLetters, lastDead, in.readByte() == 0 ? null : Place.unpacked(in.readVarlong()));
+        }
+
+        /** Whether a delivery can still change this entry. */
+        boolean awaitsDelivery() {
+            return delivered == null || delivered.compareTo(lastDead) < 0;
+        }
+    }
 
     private final HistorySection section;
-    private boolean isEmpty;
+    private final KeyFilter awaitingDelivery = new KeyFilter();
 
     public LateReplayTracker(ByteStore store) {
         this.section = new HistorySection(store, HistorySection.Section.KEYS_WITH_DEAD_LETTERS);
-        this.isEmpty = section.isEmpty();
+        section.forEach((key, value) -> {
+            if (KeyHistory.read(value).awaitsDelivery()) {
+                awaitingDelivery.add(key);
+            }
+        });
     }
 
     /** @param isReplay true if a replayed row failed again; its dead letter is then already counted */
@@ -40,16 +57,17 @@ public final class LateReplayTracker {
             // Do not create a missing entry either: the deliveries in between are unknown.
             return;
         }
-        write(
+        replace(
                 key,
+                before,
                 before == null
                         ? new KeyHistory(1, place, null)
                         : new KeyHistory(before.deadLetters() + 1, max(before.lastDead(), place), before.delivered()));
-        isEmpty = false;
     }
 
     public void delivered(LaneKey key, Place place) {
-        if (isEmpty) {
+        if (awaitingDelivery.isEmpty()
+                || !awaitingDelivery.mayContain(storeKey(key).toBytes())) {
             return;
         }
         KeyHistory history = read(key);
@@ -57,10 +75,8 @@ public final class LateReplayTracker {
             return;
         }
         Place before = history.delivered();
-        boolean needsUpdate =
-                before == null || (before.compareTo(history.lastDead()) < 0 && before.compareTo(place) < 0);
-        if (needsUpdate) {
-            write(key, new KeyHistory(history.deadLetters(), history.lastDead(), place));
+        if (history.awaitsDelivery() && (before == null || before.compareTo(place) < 0)) {
+            replace(key, history, new KeyHistory(history.deadLetters(), history.lastDead(), place));
         }
     }
 
@@ -84,9 +100,9 @@ public final class LateReplayTracker {
             return;
         }
         if (history.deadLetters() > 1) {
-            write(key, new KeyHistory(history.deadLetters() - 1, history.lastDead(), history.delivered()));
+            replace(key, history, new KeyHistory(history.deadLetters() - 1, history.lastDead(), history.delivered()));
         } else {
-            section.delete(storeKey(key));
+            replace(key, history, null);
         }
     }
 
@@ -96,12 +112,22 @@ public final class LateReplayTracker {
 
     private @Nullable KeyHistory read(LaneKey key) {
         ByteReader in = section.get(storeKey(key));
-        if (in == null) {
-            return null;
+        return in == null ? null : KeyHistory.read(in);
+    }
+
+    /** Replaces the entry of a key. Null means that it has none. */
+    private void replace(LaneKey key, @Nullable KeyHistory before, @Nullable KeyHistory after) {
+        if (after == null) {
+            section.delete(storeKey(key));
+        } else {
+            write(key, after);
         }
-        int deadLetters = in.readVarint();
-        Place lastDead = Place.unpacked(in.readVarlong());
-        return new KeyHistory(deadLetters, lastDead, in.readByte() == 0 ? null : Place.unpacked(in.readVarlong()));
+        if (before != null && before.awaitsDelivery()) {
+            awaitingDelivery.remove(storeKey(key).toBytes());
+        }
+        if (after != null && after.awaitsDelivery()) {
+            awaitingDelivery.add(storeKey(key).toBytes());
+        }
     }
 
     private void write(LaneKey key, KeyHistory history) {

@@ -37,9 +37,4 @@ record StreamsByteStore(KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[
             return found;
         }
     }
-
-    @Override
-    public long estimatedSize() {
-        return store.approximateNumEntries();
-    }
 }

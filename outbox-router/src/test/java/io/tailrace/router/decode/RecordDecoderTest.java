@@ -17,6 +17,7 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RecordDecoderTest {
 
@@ -85,6 +86,13 @@ class RecordDecoderTest {
         assertThat(ALL_KINDS_DECODER.decode(
                         record(completeHeaders(RecordKind.REPLAY).with(HeaderName.SEQ, "4"))))
                 .isInstanceOf(MalformedRecord.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "x", "-1", "32768", "4294967297", "1:", ":1", "1:x", " 1"})
+    void invalidEpochIsMalformed(String epoch) {
+        RawRecord raw = record(completeHeaders(RecordKind.EVENT).with(HeaderName.SEQ, epoch));
+        assertThat(RecordDecoder.ofRaw(RecordKind.EVENT).decode(raw)).isInstanceOf(MalformedRecord.class);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.tailrace.router.lane;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.metrics.RouterMetrics;
@@ -31,7 +32,6 @@ final class InMemoryLaneStores implements LaneTimers {
     private final MemoryStore rows = new MemoryStore();
     private TreeMap<Long, TreeSet<String>> timers = new TreeMap<>();
     private final Map<String, LaneKey> keys = new HashMap<>();
-    private final LaneStore reader = open();
 
     private LaneStore open() {
         return new LaneStore(lanes, rows, this, new InputLimits(Integer.MAX_VALUE), METRICS);
@@ -43,12 +43,14 @@ final class InMemoryLaneStores implements LaneTimers {
 
     @Nullable
     Lane get(LaneKey key) {
-        return reader.lane(key);
+        Bytes value = lanes.get(key.bytes());
+        return value == null ? null : LaneCodec.lane(value);
     }
 
     @Nullable
     LaneRow get(LaneKey key, Place place) {
-        return reader.row(key, place);
+        Bytes value = rows.get(key.rowKey(place));
+        return value == null ? null : LaneCodec.row(value);
     }
 
     @Override

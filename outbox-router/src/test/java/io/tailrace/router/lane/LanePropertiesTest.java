@@ -127,7 +127,7 @@ class LanePropertiesTest {
 
         private final Random random;
         private final InMemoryLaneStores stores = new InMemoryLaneStores();
-        private final LaneScheduler lanes = stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
+        private LaneScheduler lanes = open();
         private final ReferenceLane model = new ReferenceLane(WINDOW);
         private final TreeMap<Place, Row> table = new TreeMap<>();
         private final List<LaneEvent> retryTopic = new ArrayList<>();
@@ -317,6 +317,10 @@ class LanePropertiesTest {
             return Optional.empty();
         }
 
+        private LaneScheduler open() {
+            return stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
+        }
+
         /** Commits the input offset, the stores and the dispatches atomically. Executors see only committed dispatches. */
         private void commit() {
             Runnable restoreStores = stores.snapshot();
@@ -326,6 +330,7 @@ class LanePropertiesTest {
             committed = savedDispatchCount;
             rollback = () -> {
                 restoreStores.run();
+                lanes = open();
                 restoreModel.run();
                 read = savedOffset;
                 redeliveryTopic = new ArrayList<>(redeliveryTopic.subList(0, savedDispatchCount));

@@ -183,8 +183,8 @@ class LaneStateMachineTest {
 
     @Test
     void overflowRejectsHeadUnlessInFlight() {
-        LaneScheduler small = stores.lanes(new LaneLimits(1, 1 << 20, 10));
         put(RowState.WAITING);
+        LaneScheduler small = stores.lanes(new LaneLimits(1, 1 << 20, 10));
         Place next = new Place(1, 11);
         apply(small, LaneEvent.of(Kind.ARRIVED, next, 0, RECORD));
         assertThat(dispatched).hasSize(1);
@@ -246,8 +246,8 @@ class LaneStateMachineTest {
 
     @Test
     void fullLaneRejectsIncomingRowIfHeadCannotBeEvicted() {
-        LaneScheduler small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
         put(RowState.WAITING);
+        LaneScheduler small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
         LaneRow second = LaneRow.fresh(new Place(1, 11), RECORD);
         assertThat(small.mustReject(LANE, second, true, NOW)).isFalse();
         apply(small, LaneEvent.of(Kind.ARRIVED, second.place(), 0, RECORD));

@@ -54,11 +54,6 @@ public final class MemoryStore implements ByteStore {
         return null;
     }
 
-    @Override
-    public long estimatedSize() {
-        return entries.size();
-    }
-
     /** Returns an action that restores the present contents. */
     Runnable snapshot() {
         var copy = new TreeMap<>(entries);

@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.apache.kafka.common.utils.Bytes;
@@ -14,8 +15,17 @@ import org.apache.kafka.streams.state.Stores;
 /** Supplies in-memory state stores preloaded with another router's data, to simulate a restart or task migration. */
 final class PreloadedStores implements Function<String, KeyValueBytesStoreSupplier> {
 
+    private static final Set<String> READS = Set.of("get", "range", "all");
+
     /** The entries by store name. */
     final Map<String, Map<Bytes, byte[]>> contents = new HashMap<>();
+
+    private int reads;
+
+    /** The number of look-ups and scans in all stores. */
+    int reads() {
+        return reads;
+    }
 
     Map<Bytes, byte[]> entriesOf(String store) {
         return contents.computeIfAbsent(store, any -> new TreeMap<>());
@@ -46,12 +56,14 @@ final class PreloadedStores implements Function<String, KeyValueBytesStoreSuppli
     }
 
     @SuppressWarnings("unchecked")
-    private static KeyValueStore<Bytes, byte[]> preloadOnInit(
-            KeyValueStore<Bytes, byte[]> store, Map<Bytes, byte[]> entries) {
+    private KeyValueStore<Bytes, byte[]> preloadOnInit(KeyValueStore<Bytes, byte[]> store, Map<Bytes, byte[]> entries) {
         return (KeyValueStore<Bytes, byte[]>) Proxy.newProxyInstance(
                 PreloadedStores.class.getClassLoader(),
                 new Class<?>[] {KeyValueStore.class},
                 (proxy, method, arguments) -> {
+                    if (READS.contains(method.getName())) {
+                        reads++;
+                    }
                     try {
                         Object result = method.invoke(store, arguments);
                         if (method.getName().equals("init")) {

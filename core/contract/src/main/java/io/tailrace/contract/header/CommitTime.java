@@ -3,7 +3,6 @@ package io.tailrace.contract.header;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
@@ -23,8 +22,8 @@ public final class CommitTime {
 
     /** Returns the commit time in epoch milliseconds; empty if the header is absent, invalid or out of range. */
     public static OptionalLong of(Headers headers) {
-        Optional<String> text = headers.text(HeaderName.CE_TIME);
-        return text.isPresent() ? parseMillis(text.get()) : OptionalLong.empty();
+        String text = headers.textOrNull(HeaderName.CE_TIME);
+        return text == null ? OptionalLong.empty() : parseMillis(text);
     }
 
     /** Returns epoch milliseconds, or empty if the text is not a valid instant. */
@@ -76,8 +75,13 @@ public final class CommitTime {
         return millis;
     }
 
+    /** The characters are known to be digits. */
     private static int parseInt(String text, int from, int to) {
-        return Integer.parseInt(text, from, to, 10);
+        int number = 0;
+        for (int i = from; i < to; i++) {
+            number = number * 10 + text.charAt(i) - '0';
+        }
+        return number;
     }
 
     private static boolean isDigit(char character) {

@@ -4,10 +4,10 @@ import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PayloadForm;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Kafka record headers that Tailrace reads or writes. Business headers follow the CloudEvents 1.0 Kafka binding in
@@ -101,8 +101,8 @@ public enum HeaderName {
     /** The size limit for the names and values of all delivery headers of a record. */
     public static final int MAX_DELIVERY_BYTES = 16 * 1024;
 
-    private static final Map<String, HeaderName> BY_KEY =
-            Stream.of(values()).collect(Collectors.toMap(HeaderName::key, each -> each));
+    /** The headers by the length of their key. Comparing a few keys is cheaper than hashing one that was just read. */
+    private static final HeaderName[][] BY_LENGTH = byLength();
 
     private final String key;
 
@@ -127,13 +127,34 @@ public enum HeaderName {
 
     /** Returns the header with the given key, or empty if the key is unknown. */
     public static Optional<HeaderName> of(String key) {
-        return Optional.ofNullable(BY_KEY.get(key));
+        return Optional.ofNullable(find(key));
+    }
+
+    static @Nullable HeaderName find(String key) {
+        if (key.length() < BY_LENGTH.length) {
+            for (HeaderName name : BY_LENGTH[key.length()]) {
+                if (name.key.equals(key)) {
+                    return name;
+                }
+            }
+        }
+        return null;
+    }
+
+    private static HeaderName[][] byLength() {
+        int longest =
+                Stream.of(values()).mapToInt(name -> name.key.length()).max().orElse(0);
+        return IntStream.rangeClosed(0, longest)
+                .mapToObj(length -> Stream.of(values())
+                        .filter(name -> name.key.length() == length)
+                        .toArray(HeaderName[]::new))
+                .toArray(HeaderName[][]::new);
     }
 
     /** Whether the key is reserved for Tailrace and forbidden as a custom header. Ignores case. */
     public static boolean isReserved(String key) {
         String lower = key.toLowerCase(Locale.ROOT);
-        return BY_KEY.containsKey(lower) || isDeliveryKey(lower);
+        return find(lower) != null || isDeliveryKey(lower);
     }
 
     static boolean isDeliveryKey(String key) {

@@ -8,35 +8,104 @@ import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
-import java.util.ArrayList;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable headers of one Kafka record, with typed accessors. Known headers are UTF-8 text and appear once.
  * Accessors never throw: a missing or malformed header reads as empty.
+ *
+ * <p>Every row passes through this class several times. So a key is compared as text only once, when its entry is
+ * made. Look-ups and filters then work on a bit for each {@link HeaderName}.
  */
 public final class Headers {
 
     /** One header. The value of a custom header may be binary or null. */
-    public record Entry(String key, @Nullable Bytes value) {}
+    public static final class Entry {
+
+        private final String key;
+        private final byte @Nullable [] value;
+
+        /** The position of the key's bit; see {@link HeaderBits}. */
+        private final int position;
+
+        public Entry(String key, @Nullable Bytes value) {
+            HeaderName name = HeaderName.find(key);
+            // All entries of a known header share one string.
+            this.key = name == null ? key : name.key();
+            this.value = value == null ? null : value.array();
+            this.position = name == null ? HeaderBits.positionOfUnknown(key) : HeaderBits.position(name);
+        }
+
+        private Entry(HeaderName name, String value) {
+            this.key = name.key();
+            this.value = value.getBytes(StandardCharsets.UTF_8);
+            this.position = HeaderBits.position(name);
+        }
+
+        public String key() {
+            return key;
+        }
+
+        public @Nullable Bytes value() {
+            return value == null ? null : Bytes.of(value);
+        }
+
+        /** Returns the array behind {@link #value()}, not a copy. */
+        public byte @Nullable [] array() {
+            return value;
+        }
+
+        /** The length of the key in UTF-8. Known keys are ASCII. */
+        int keyBytes() {
+            return isAmong(HeaderBits.KNOWN) ? key.length() : Bytes.utf8(key).length();
+        }
+
+        private boolean isAmong(long bits) {
+            return (bits >>> position & 1) != 0;
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Entry entry && key.equals(entry.key) && Arrays.equals(value, entry.value);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * key.hashCode() + Arrays.hashCode(value);
+        }
+
+        @Override
+        public String toString() {
+            return key + "=" + value();
+        }
+    }
 
     /** Avoids resizing for a raw record with an origin and a few custom headers. */
     private static final int INITIAL_CAPACITY = 24;
 
-    private static final Headers EMPTY = new Headers(List.of());
+    /** Room for the headers that a step usually adds to a copy. */
+    private static final int SPARE_CAPACITY = 6;
 
-    private final List<Entry> entries;
+    private static final Headers EMPTY = new Headers(new Entry[0], 0, 0);
 
-    /** @param entries not copied; must not be modified afterwards */
-    private Headers(List<Entry> entries) {
+    // Never modified. The first count entries are used, and present has their bits.
+    private final Entry[] entries;
+    private final int count;
+    private final long present;
+
+    private Headers(Entry[] entries, int count, long present) {
         this.entries = entries;
+        this.count = count;
+        this.present = present;
     }
 
     public static Headers empty() {
@@ -44,46 +113,79 @@ public final class Headers {
     }
 
     public static Headers of(List<Entry> entries) {
-        return new Headers(List.copyOf(entries));
+        Builder builder = new Builder(new Entry[entries.size()]);
+        entries.forEach(builder::append);
+        return builder.build();
     }
 
     /** Returns a builder, which avoids a copy for each added header. */
     public static Builder builder() {
-        return new Builder(new ArrayList<>(INITIAL_CAPACITY), false);
+        return new Builder(new Entry[INITIAL_CAPACITY]);
     }
 
     public Builder toBuilder() {
-        return new Builder(entries, true);
+        return new Builder(this);
     }
 
     /** Returns the headers in record order. */
     public List<Entry> entries() {
-        return Collections.unmodifiableList(entries);
+        return Collections.unmodifiableList(Arrays.asList(entries).subList(0, count));
+    }
+
+    public int count() {
+        return count;
+    }
+
+    /** Returns an element of {@link #entries()} without building the list. */
+    public Entry entry(int index) {
+        return entries[Objects.checkIndex(index, count)];
     }
 
     /** Returns the last value of the key as text. */
     public Optional<String> text(String key) {
-        for (int i = entries.size() - 1; i >= 0; i--) {
-            Entry entry = entries.get(i);
-            if (entry.key().equals(key)) {
-                return Optional.ofNullable(entry.value()).map(Bytes::utf8);
+        for (int i = count - 1; i >= 0; i--) {
+            if (entries[i].key.equals(key)) {
+                return Optional.ofNullable(entries[i].value()).map(Bytes::utf8);
             }
         }
         return Optional.empty();
     }
 
     public Optional<String> text(HeaderName name) {
-        return text(name.key());
+        return Optional.ofNullable(textOrNull(name));
+    }
+
+    /** Like {@link #text(HeaderName)}, for the code that every row passes. */
+    public @Nullable String textOrNull(HeaderName name) {
+        byte[] value = value(name);
+        return value == null ? null : new String(value, StandardCharsets.UTF_8);
+    }
+
+    /** Whether {@link #text(HeaderName)} finds a value. */
+    public boolean has(HeaderName name) {
+        return value(name) != null;
+    }
+
+    private byte @Nullable [] value(HeaderName name) {
+        long bit = HeaderBits.of(name);
+        if ((present & bit) == 0) {
+            return null;
+        }
+        int index = count - 1;
+        while (!entries[index].isAmong(bit)) {
+            index--;
+        }
+        return entries[index].value;
     }
 
     /** Returns the value as a long; empty if it is absent or invalid. */
     public OptionalLong longValue(HeaderName name) {
-        Optional<String> text = text(name);
-        if (text.isEmpty()) {
+        String text = textOrNull(name);
+        if (text == null) {
             return OptionalLong.empty();
         }
         try {
-            return OptionalLong.of(Long.parseLong(text.get()));
+            return OptionalLong.of(Long.parseLong(text));
         } catch (NumberFormatException e) {
             return OptionalLong.empty();
         }
@@ -147,97 +249,94 @@ public final class Headers {
     }
 
     public Headers without(HeaderName name) {
-        return filter(entry -> !entry.key().equals(name.key()));
+        return filter(~HeaderBits.of(name));
     }
 
     /** Returns a copy without the internal headers that consumers of a destination must not receive. */
     public Headers forDestination() {
-        return filter(entry -> !HeaderName.isDeliveryKey(entry.key())
-                || HeaderName.of(entry.key())
-                        .filter(HeaderName::keptAtDestination)
-                        .isPresent());
+        return filter(HeaderBits.AT_DESTINATION);
     }
 
     /** Returns a copy with only business and custom headers, for a new delivery of the row. */
     public Headers withoutDelivery() {
-        return filter(entry -> !HeaderName.isDeliveryKey(entry.key()));
+        return filter(~HeaderBits.DELIVERY);
     }
 
     /** Returns a copy without delivery headers other than the given ones. */
     public Headers withoutDeliveryExcept(Set<HeaderName> kept) {
-        return filter(entry -> !HeaderName.isDeliveryKey(entry.key())
-                || HeaderName.of(entry.key()).filter(kept::contains).isPresent());
+        return filter(~HeaderBits.DELIVERY | HeaderBits.matching(kept::contains));
     }
 
     /** Returns a copy with only the headers listed in {@link HeaderName}. */
     public Headers onlyKnown() {
-        return filter(entry -> HeaderName.of(entry.key()).isPresent());
+        return filter(HeaderBits.KNOWN);
     }
 
     /** Returns the total size of all names and values, as the size limits count it. */
     public int sizeInBytes() {
-        return size(entry -> true);
+        return size(present);
     }
 
     /** Returns the size of the delivery headers, which {@link HeaderName#MAX_DELIVERY_BYTES} limits. */
     public int deliveryBytes() {
-        return size(entry -> HeaderName.isDeliveryKey(entry.key()));
+        return size(HeaderBits.DELIVERY);
     }
 
-    private int size(Predicate<Entry> counted) {
+    private int size(long counted) {
         int bytes = 0;
-        for (Entry entry : entries) {
-            Bytes value = entry.value();
-            if (counted.test(entry)) {
-                bytes += Bytes.utf8(entry.key()).length() + (value == null ? 0 : value.length());
+        for (int i = 0; i < count; i++) {
+            Entry entry = entries[i];
+            if (entry.isAmong(counted)) {
+                bytes += entry.keyBytes() + (entry.value == null ? 0 : entry.value.length);
             }
         }
         return bytes;
     }
 
-    private Headers filter(Predicate<Entry> kept) {
-        List<Entry> retained = new ArrayList<>(Math.max(INITIAL_CAPACITY, entries.size()));
-        for (Entry entry : entries) {
-            if (kept.test(entry)) {
-                retained.add(entry);
-            }
-        }
-        return new Headers(retained);
+    private Headers filter(long kept) {
+        return toBuilder().retain(kept).build();
     }
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof Headers headers && entries.equals(headers.entries);
+        return other instanceof Headers headers && Arrays.equals(entries, 0, count, headers.entries, 0, headers.count);
     }
 
     @Override
     public int hashCode() {
-        return entries.hashCode();
+        return entries().hashCode();
     }
 
     /** Lists only the keys, because values may be secret. */
     @Override
     public String toString() {
-        return entries.stream().map(Entry::key).toList().toString();
+        return entries().stream().map(Entry::key).toList().toString();
     }
 
     /** Builds {@link Headers}. Not thread-safe. */
     public static final class Builder {
 
-        private List<Entry> entries;
-        /** Whether a {@link Headers} instance shares the list, which must then be copied before the next change. */
+        private Entry[] entries;
+        private int count;
+        private long present;
+
+        /** Whether a {@link Headers} instance shares the array, which must then be copied before the next change. */
         private boolean isShared;
 
-        private Builder(List<Entry> entries, boolean isShared) {
-            this.entries = entries;
-            this.isShared = isShared;
+        private Builder(Entry[] empty) {
+            this.entries = empty;
+        }
+
+        private Builder(Headers headers) {
+            this.entries = headers.entries;
+            this.count = headers.count;
+            this.present = headers.present;
+            this.isShared = true;
         }
 
         /** Sets the header, replacing any previous values. */
         public Builder put(HeaderName name, String value) {
-            remove(name);
-            mutableEntries().add(new Entry(name.key(), Bytes.utf8(value)));
-            return this;
+            return remove(name).append(new Entry(name, value));
         }
 
         /** Sets the header to a decimal number. */
@@ -256,32 +355,45 @@ public final class Headers {
 
         /** Appends a custom header, keeping previous values. */
         public Builder add(String key, @Nullable Bytes value) {
-            mutableEntries().add(new Entry(key, value));
-            return this;
+            return append(new Entry(key, value));
         }
 
         public Builder remove(HeaderName name) {
-            for (int i = entries.size() - 1; i >= 0; i--) {
-                if (entries.get(i).key().equals(name.key())) {
-                    mutableEntries().remove(i);
-                }
-            }
-            return this;
+            return retain(~HeaderBits.of(name));
         }
 
         public Headers build() {
             isShared = true;
-            return new Headers(entries);
+            return new Headers(entries, count, present);
         }
 
-        private List<Entry> mutableEntries() {
-            if (isShared) {
-                List<Entry> copy = new ArrayList<>(Math.max(INITIAL_CAPACITY, entries.size() + 2));
-                copy.addAll(entries);
-                entries = copy;
+        private Builder append(Entry entry) {
+            if (isShared || count == entries.length) {
+                entries = Arrays.copyOf(entries, count + Math.max(SPARE_CAPACITY, count / 2));
                 isShared = false;
             }
-            return entries;
+            entries[count++] = entry;
+            present |= 1L << entry.position;
+            return this;
+        }
+
+        private Builder retain(long kept) {
+            if ((present & ~kept) == 0) {
+                return this;
+            }
+            // A new array, so that removed values do not stay reachable behind the used elements.
+            Entry[] retained = new Entry[count + SPARE_CAPACITY];
+            int used = 0;
+            for (int i = 0; i < count; i++) {
+                if (entries[i].isAmong(kept)) {
+                    retained[used++] = entries[i];
+                }
+            }
+            entries = retained;
+            count = used;
+            present &= kept;
+            isShared = false;
+            return this;
         }
     }
 }

@@ -22,22 +22,13 @@ public final class WireSize {
     public static int of(@Nullable Bytes key, int valueBytes, Headers headers) {
         long size =
                 BATCH_OVERHEAD + RECORD_OVERHEAD + fieldSize(key == null ? -1 : key.length()) + fieldSize(valueBytes);
-        size += varintSize(headers.entries().size());
-        for (Headers.Entry entry : headers.entries()) {
-            Bytes value = entry.value();
-            size += fieldSize(utf8Length(entry.key())) + fieldSize(value == null ? -1 : value.length());
+        size += varintSize(headers.count());
+        for (int i = 0; i < headers.count(); i++) {
+            Headers.Entry entry = headers.entry(i);
+            byte[] value = entry.array();
+            size += fieldSize(entry.keyBytes()) + fieldSize(value == null ? -1 : value.length);
         }
         return (int) Math.min(size, Integer.MAX_VALUE);
-    }
-
-    /** Avoids encoding ASCII text, because every record has about a dozen ASCII header keys. */
-    private static int utf8Length(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            if (text.charAt(i) >= 0x80) {
-                return Bytes.utf8(text).length();
-            }
-        }
-        return text.length();
     }
 
     private static long fieldSize(int length) {

@@ -57,12 +57,17 @@ public record Place(int epoch, long offset) implements Comparable<Place> {
         try {
             int epoch = Integer.parseInt(text, 0, colon, 10);
             long offset = Long.parseLong(text, colon + 1, text.length(), 10);
-            return epoch < 0 || epoch > MAX_EPOCH || offset < 0 || offset > MAX_OFFSET
-                    ? Optional.empty()
-                    : Optional.of(new Place(epoch, offset));
+            return ifInRange(epoch, offset);
         } catch (NumberFormatException e) {
             return Optional.empty();
         }
+    }
+
+    /** Returns the place, or empty where the constructor would throw. */
+    public static Optional<Place> ifInRange(int epoch, long offset) {
+        return epoch < 0 || epoch > MAX_EPOCH || offset < 0 || offset > MAX_OFFSET
+                ? Optional.empty()
+                : Optional.of(new Place(epoch, offset));
     }
 
     @Override

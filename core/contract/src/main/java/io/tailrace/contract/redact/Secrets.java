@@ -1,10 +1,12 @@
 package io.tailrace.contract.redact;
 
+import io.tailrace.contract.BoundedCache;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
  * Looks up which payload fields and headers are configured as secret for an event or command name. Unlike routes, all
@@ -17,8 +19,12 @@ public final class Secrets {
 
     private static final String WILDCARD_SUFFIX = ".*";
 
+    private static final int MAX_CACHED_NAMES = 4_096;
+
     private final Map<String, SecretPaths> events;
     private final Map<String, SecretPaths> commands;
+    private final BoundedCache<String, SecretPaths> byEventName = new BoundedCache<>(MAX_CACHED_NAMES);
+    private final BoundedCache<String, SecretPaths> byCommandName = new BoundedCache<>(MAX_CACHED_NAMES);
 
     private Secrets(Map<String, SecretPaths> events, Map<String, SecretPaths> commands) {
         this.events = events;
@@ -44,11 +50,25 @@ public final class Secrets {
     }
 
     public SecretPaths ofEvent(String name) {
-        return events.isEmpty() ? SecretPaths.NONE : matchingPaths(events, RowName.event(name));
+        return lookUp(name, RowName::event, events, byEventName);
     }
 
     public SecretPaths ofCommand(String name) {
-        return commands.isEmpty() ? SecretPaths.NONE : matchingPaths(commands, RowName.command(name));
+        return lookUp(name, RowName::command, commands, byCommandName);
+    }
+
+    private static SecretPaths lookUp(
+            String name,
+            Function<String, RowName.Verdict> parser,
+            Map<String, SecretPaths> rules,
+            BoundedCache<String, SecretPaths> cache) {
+        if (rules.isEmpty()) {
+            return SecretPaths.NONE;
+        }
+        // Overlong names would make the cache large.
+        return name.length() > RowName.MAX_LENGTH
+                ? matchingPaths(rules, parser.apply(name))
+                : cache.get(name, any -> matchingPaths(rules, parser.apply(name)));
     }
 
     private static SecretPaths matchingPaths(Map<String, SecretPaths> rules, RowName.Verdict parsed) {

@@ -1,28 +1,31 @@
 package io.tailrace.broker.store;
 
 import io.tailrace.contract.record.Bytes;
-import java.io.ByteArrayOutputStream;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes numbers, strings and byte arrays in the binary format of the router's state stores. Not thread-safe. */
 public final class ByteWriter {
 
-    private final ByteArrayOutputStream out;
+    // ByteArrayOutputStream would take a lock for each byte.
+    private byte[] buffer;
+    private int size;
 
     /** @param expectedSize the initial buffer capacity in bytes */
     public ByteWriter(int expectedSize) {
-        this.out = new ByteArrayOutputStream(expectedSize);
+        this.buffer = new byte[expectedSize];
     }
 
     public ByteWriter writeByte(int value) {
-        out.write(value);
+        reserve(1);
+        buffer[size++] = (byte) value;
         return this;
     }
 
     /** Writes eight bytes, big endian, so that non-negative numbers sort correctly as bytes. */
     public ByteWriter writeLong(long value) {
         for (int shift = 56; shift >= 0; shift -= 8) {
-            out.write((int) (value >>> shift));
+            writeByte((int) (value >>> shift));
         }
         return this;
     }
@@ -31,10 +34,10 @@ public final class ByteWriter {
     public ByteWriter writeVarlong(long value) {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
-            out.write((int) (rest & 0x7F) | 0x80);
+            writeByte((int) (rest & 0x7F) | 0x80);
             rest >>>= 7;
         }
-        out.write((int) rest);
+        writeByte((int) rest);
         return this;
     }
 
@@ -57,11 +60,19 @@ public final class ByteWriter {
 
     /** Writes the bytes without a length. */
     public ByteWriter writeRaw(Bytes value) {
-        out.writeBytes(value.array());
+        reserve(value.length());
+        System.arraycopy(value.array(), 0, buffer, size, value.length());
+        size += value.length();
         return this;
     }
 
     public Bytes toBytes() {
-        return Bytes.of(out.toByteArray());
+        return Bytes.of(Arrays.copyOf(buffer, size));
+    }
+
+    private void reserve(int bytes) {
+        if (bytes > buffer.length - size) {
+            buffer = Arrays.copyOf(buffer, Math.max(Math.addExact(size, bytes), 2 * buffer.length));
+        }
     }
 }

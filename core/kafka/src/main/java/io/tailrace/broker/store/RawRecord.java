@@ -43,7 +43,7 @@ public record RawRecord(
                 .writeVarlong(offset)
                 .writeNullableBytes(key)
                 .writeNullableBytes(value)
-                .writeVarlong(headers.entries().size());
+                .writeVarlong(headers.count());
         for (Headers.Entry entry : headers.entries()) {
             out.writeString(entry.key()).writeNullableBytes(entry.value());
         }
@@ -54,12 +54,13 @@ public record RawRecord(
     }
 
     public boolean has(HeaderName name) {
-        return headers.text(name).isPresent();
+        return headers.has(name);
     }
 
     /** The value of a header; empty if it is missing. */
     public String text(HeaderName name) {
-        return headers.text(name).orElse("");
+        String text = headers.textOrNull(name);
+        return text == null ? "" : text;
     }
 
     public RawRecord with(Headers changed) {

@@ -88,8 +88,10 @@ public final class KeyPartitions {
     }
 
     private boolean isInternalTopic(String topic) {
+        // Called for every record, and the suffix rules out nearly all destinations without the pattern.
+        boolean hasSuffix = topic.endsWith(".retry") || topic.endsWith(".redelivery");
         return configuredTopics.contains(topic)
-                || subscriptionTopicPattern.matcher(topic).matches();
+                || (hasSuffix && subscriptionTopicPattern.matcher(topic).matches());
     }
 
     /** Makes a consumer use an assignor that calls {@link #withoutAddedPartitions}. */

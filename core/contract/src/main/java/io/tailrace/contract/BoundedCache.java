@@ -1,4 +1,4 @@
-package io.tailrace.router.routing;
+package io.tailrace.contract;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -8,16 +8,16 @@ import java.util.function.Function;
  * A cache of computed values that is cleared when it reaches its capacity. Most rows share a few names, but the number
  * of distinct names is unbounded. Thread-safe; a value may be computed twice.
  */
-final class BoundedCache<K, V> {
+public final class BoundedCache<K, V> {
 
     private final int capacity;
     private final Map<K, V> values = new ConcurrentHashMap<>();
 
-    BoundedCache(int capacity) {
+    public BoundedCache(int capacity) {
         this.capacity = capacity;
     }
 
-    V get(K key, Function<K, V> loader) {
+    public V get(K key, Function<K, V> loader) {
         V cached = values.get(key);
         if (cached != null) {
             return cached;

@@ -1,4 +1,4 @@
-package io.tailrace.router.routing;
+package io.tailrace.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,133 @@
+package io.tailrace.router.lane;
+
+import io.tailrace.contract.record.Bytes;
+import java.util.zip.CRC32C;
+
+/**
+ * Keeps the hashes of a store's keys in memory, so that the store is not read for a key that it lacks. It may report a
+ * key that is absent, and never misses one that is present. For use by one stream thread.
+ *
+ * <p>The owner fills it from the store when the task opens, and reports each key that it adds or deletes. Kafka Streams
+ * opens a task again after a restore, a standby's promotion or an aborted transaction, so a filter never outlives a
+ * change that its owner did not make.
+ *
+ * <p>A key takes 5 to 11 bytes of a table of at most 4 MiB. While some keys do not fit, every key counts as present.
+ */
+public final class KeyFilter {
+
+    private static final int MIN_SLOTS = 16;
+    private static final int MAX_SLOTS = 1 << 20;
+    private static final int FREE = 0;
+
+    private final CRC32C checksum = new CRC32C();
+    private final int maxSlots;
+
+    /** A hash table with linear probing. Two keys with the same hash take two slots, so that either can be removed. */
+    private int[] slots = new int[MIN_SLOTS];
+
+    private int used;
+
+    /** The number of keys that found the table full. */
+    private long overflow;
+
+    public KeyFilter() {
+        this(MAX_SLOTS);
+    }
+
+    /** @param maxSlots a power of two */
+    KeyFilter(int maxSlots) {
+        this.maxSlots = maxSlots;
+    }
+
+    /** Lets the caller skip encoding a key. */
+    public boolean isEmpty() {
+        return used == 0 && overflow == 0;
+    }
+
+    public boolean mayContain(Bytes key) {
+        return overflow > 0 || slots[find(hash(key))] != FREE;
+    }
+
+    /** Records a key that the store did not have. */
+    public void add(Bytes key) {
+        if (isFull() && slots.length < maxSlots) {
+            grow();
+        }
+        if (isFull()) {
+            overflow++;
+        } else {
+            insert(hash(key));
+            used++;
+        }
+    }
+
+    /** Records that a key which was added is deleted. */
+    public void remove(Bytes key) {
+        int index = find(hash(key));
+        if (slots[index] == FREE) {
+            overflow = Math.max(0, overflow - 1);
+            return;
+        }
+        // The slot may be that of another key with the same hash, if this key did not fit. The other key then counts
+        // toward the overflow in its place.
+        free(index);
+        if (--used == 0 && slots.length > MIN_SLOTS) {
+            slots = new int[MIN_SLOTS];
+        }
+    }
+
+    private boolean isFull() {
+        return used >= slots.length / 4 * 3;
+    }
+
+    private void grow() {
+        int[] previous = slots;
+        slots = new int[2 * previous.length];
+        for (int hash : previous) {
+            if (hash != FREE) {
+                insert(hash);
+            }
+        }
+    }
+
+    /** Returns the slot that holds the hash, or the free slot at which the search ends. */
+    private int find(int hash) {
+        int index = wrap(hash);
+        while (slots[index] != FREE && slots[index] != hash) {
+            index = wrap(index + 1);
+        }
+        return index;
+    }
+
+    private void insert(int hash) {
+        int index = wrap(hash);
+        while (slots[index] != FREE) {
+            index = wrap(index + 1);
+        }
+        slots[index] = hash;
+    }
+
+    /** Moves later hashes into the gap, where it would otherwise end the search for them. */
+    private void free(int index) {
+        int gap = index;
+        for (int next = wrap(gap + 1); slots[next] != FREE; next = wrap(next + 1)) {
+            if (wrap(next - slots[next]) >= wrap(next - gap)) {
+                slots[gap] = slots[next];
+                gap = next;
+            }
+        }
+        slots[gap] = FREE;
+    }
+
+    private int wrap(int index) {
+        return index & (slots.length - 1);
+    }
+
+    private int hash(Bytes key) {
+        checksum.reset();
+        checksum.update(key.array(), 0, key.length());
+        // A CRC is linear, so similar keys could fill neighboring slots. The reversed product depends on all its bits.
+        int hash = Integer.reverseBytes((int) checksum.getValue() * 0x9E3779B9);
+        return hash == FREE ? 1 : hash;
+    }
+}
