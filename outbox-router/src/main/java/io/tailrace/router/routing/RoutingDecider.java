@@ -1,9 +1,9 @@
 package io.tailrace.router.routing;
 
-import io.tailrace.contract.BoundedCache;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
+import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;

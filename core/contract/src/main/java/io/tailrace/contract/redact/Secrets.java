@@ -1,6 +1,6 @@
 package io.tailrace.contract.redact;
 
-import io.tailrace.contract.BoundedCache;
+import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
 import java.util.LinkedHashMap;

@@ -1,4 +1,4 @@
-package io.tailrace.contract;
+package io.tailrace.contract.name;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

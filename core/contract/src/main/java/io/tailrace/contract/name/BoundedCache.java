@@ -1,4 +1,4 @@
-package io.tailrace.contract;
+package io.tailrace.contract.name;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
