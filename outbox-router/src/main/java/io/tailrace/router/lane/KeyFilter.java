@@ -11,7 +11,8 @@ import java.util.zip.CRC32C;
  * opens a task again after a restore, a standby's promotion or an aborted transaction, so a filter never outlives a
  * change that its owner did not make.
  *
- * <p>A key takes 5 to 11 bytes of a table of at most 4 MiB. While some keys do not fit, every key counts as present.
+ * <p>A key takes 5 to 11 bytes of a table of at most 4 MiB. Once a key did not fit, every key counts as present,
+ * until all that did not fit are removed or the task opens again.
  */
 public final class KeyFilter {
 
@@ -61,7 +62,7 @@ public final class KeyFilter {
         }
     }
 
-    /** Records that a key which was added is deleted. */
+    /** Records that a key is deleted. Call it once for each {@link #add}, or another key could be missed. */
     public void remove(Bytes key) {
         int index = find(hash(key));
         if (slots[index] == FREE) {

@@ -1,8 +1,8 @@
 package io.tailrace.router.routing;
 
 import io.tailrace.contract.config.RouteValidator;
-import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;

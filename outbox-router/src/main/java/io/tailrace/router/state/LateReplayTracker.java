@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * as late. Destination offsets cannot tell this, because compaction and retention remove records.
  *
  * <p>Only keys with dead letters have an entry. Rows of a key are delivered in order, so the entry is written once per
- * dead letter and once for the first newer delivery. A {@link KeyFilter} holds the keys that still
- * await that delivery, so other rows cost no read. For use by one stream thread at a time.
+ * dead letter and once for the first newer delivery. A {@link KeyFilter} holds the keys that still await that
+ * delivery, so other rows cost no read. For use by one stream thread at a time.
  */
 public final class LateReplayTracker {
 
