@@ -151,6 +151,7 @@ class RowShapeChangesTest {
         stack.execute(
                 "ALTER PUBLICATION %s SET TABLE tailrace.outbox, tailrace.internal_command"
                         .formatted(config.publication()),
+                "DROP TRIGGER tailrace_check ON tailrace.internal_command",
                 """
                 DO $$ DECLARE name text; BEGIN
                     FOR name IN SELECT viewname FROM pg_views WHERE schemaname = 'tailrace' AND viewname LIKE '%command%'

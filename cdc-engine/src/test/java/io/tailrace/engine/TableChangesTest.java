@@ -120,7 +120,6 @@ class TableChangesTest {
                             + " ADD COLUMN event_name text NOT NULL, ADD COLUMN ordering_key text, ADD COLUMN content_type text,"
                             + " ADD COLUMN tenant_id text, ADD COLUMN user_id text, ADD COLUMN user_roles text,"
                             + " ADD COLUMN correlation_id text, ADD COLUMN causation_id text, ADD COLUMN traceparent text",
-                    copyChecksSql("attached"),
                     "ALTER TABLE tailrace.outbox ATTACH PARTITION tailrace.attached FOR VALUES FROM ('2000-01-01') TO ('2001-01-01')",
                     "INSERT INTO tailrace.outbox (event_name, ordering_key, payload, occurred_at) VALUES ('old.row', 'old', '{\"n\" : 1}', '2000-05-05')",
                     // Inserts directly into the partition, as a bulk loader does.
@@ -177,7 +176,7 @@ class TableChangesTest {
                 COMMIT""".formatted(publication, published);
         stack.execute(widen);
         insert(stack, "wide.row", "3");
-        stack.execute("ALTER TABLE tailrace.outbox DROP COLUMN note, DROP CONSTRAINT outbox_user_id_check");
+        stack.execute("ALTER TABLE tailrace.outbox DROP COLUMN note");
         insert(stack, "last.row", "4");
         try (EngineFixture second = new EngineFixture(stack).started()) {
             List<ConsumerRecord<byte[], byte[]>> read =
@@ -198,16 +197,6 @@ class TableChangesTest {
         stack.execute("INSERT INTO tailrace.outbox (id, event_name, event_version, user_id, payload)"
                 + " VALUES ('0190b7a0-0000-7000-8000-00000000000%2$s', '%1$s', 7, 'anna', '{\"n\":  %2$s}')"
                         .formatted(name, n));
-    }
-
-    /** Returns SQL that copies the outbox's check constraints, which a partition needs before it is attached. */
-    private static String copyChecksSql(String table) {
-        return """
-                DO $$ DECLARE c record; BEGIN
-                    FOR c IN SELECT conname, pg_get_constraintdef(oid) AS def FROM pg_constraint
-                        WHERE conrelid = 'tailrace.outbox'::regclass AND contype = 'c'
-                    LOOP EXECUTE format('ALTER TABLE tailrace.%s ADD CONSTRAINT %%I %%s', c.conname, c.def); END LOOP;
-                END $$""".formatted(table);
     }
 
     private static String query(Stack stack, String sql) throws SQLException {

@@ -22,10 +22,11 @@ final class SchemaSteps {
     }
 
     @Option(
-            names = "--rebuild-command-keys",
-            description = "After an upgrade: let commands use ON CONFLICT (id), and deduplicate without md5(). "
-                    + "db migrate and db check of earlier releases reject the result.")
-    private boolean rebuildKeys;
+            names = "--lean-tables",
+            description =
+                    "After an upgrade: make inserts and commands cheaper, let commands use ON CONFLICT (id), and deduplicate without md5(). "
+                            + "db migrate and db check of earlier releases reject the result.")
+    private boolean leanTables;
 
     @Option(
             names = "--unsigned-messages",
@@ -36,16 +37,16 @@ final class SchemaSteps {
 
     /** @throws UsageError if a step needs tables outside the scope */
     void requireWithin(Scope scope) {
-        if (scope != Scope.ALL && (rebuildKeys || unsigned != null)) {
-            throw new UsageError("--rebuild-command-keys and --unsigned-messages have no effect with --only inbox");
+        if (scope != Scope.ALL && (leanTables || unsigned != null)) {
+            throw new UsageError("--lean-tables and --unsigned-messages have no effect with --only inbox");
         }
     }
 
     /** Runs the requested steps on a migrated schema, and returns a line for each change. */
     List<String> run(Connection connection, TableNames tables, Consumer<String> progress) throws SQLException {
         List<String> changes = new ArrayList<>();
-        if (rebuildKeys && Schema.rebuildCommandKeys(connection, tables, progress)) {
-            changes.add("rebuilt the keys of the command table");
+        if (leanTables && Schema.makeTablesLean(connection, tables, progress)) {
+            changes.add("gave the tables the lean form");
         }
         if (unsigned == Unsigned.ACCEPT && Schema.acceptUnsignedMessages(connection, tables)) {
             changes.add("unsigned messages are accepted from now on");
@@ -59,7 +60,7 @@ final class SchemaSteps {
     /** Returns advice on the steps that a migrated schema still lacks. */
     static List<String> notices(Connection connection, TableNames tables) throws SQLException {
         return Stream.concat(
-                        Schema.commandKeysNotice(connection, tables).stream(),
+                        Schema.leanTablesNotice(connection, tables).stream(),
                         Schema.messageNotice(connection, tables).stream())
                 .toList();
     }

@@ -28,7 +28,7 @@ public final class Commands {
             WITH made AS (SELECT coalesce(id::uuid, %s.new_id()) AS made_id, * FROM :rows), written AS (
                 INSERT INTO %s (id, command_name, max_attempts, %s, run_at)
                 SELECT made_id, name, number::integer, %s, %s FROM made :order)
-            SELECT made_id, 'SCHEDULED' FROM made :order""";
+            SELECT made_id FROM made :order""";
 
     /** PostgreSQL calls a volatile function of the select list in the order of ORDER BY. */
     private static final String SCHEDULE = """
@@ -36,8 +36,6 @@ public final class Commands {
                 SELECT n, %s.schedule_command(command_name => name, max_attempts => number::integer, dedup_key => dedup_key,
                     on_duplicate => on_duplicate, run_at => %s, %s) AS result FROM :rows :order)
             SELECT (result).scheduled, (result).outcome FROM made :order""";
-
-    private record ScheduleResult(UUID id, String outcome) {}
 
     private final RowWriter writer;
     private final JsonWriter json;
@@ -52,7 +50,13 @@ public final class Commands {
         this.writer = writer;
         this.json = json;
         this.insert = RowBatch.BatchSql.of(
-                INSERT, schema, tables.qualified(tables.internalCommand()), RowBatch.COLUMNS, RowBatch.VALUES, RUN_AT);
+                        INSERT,
+                        schema,
+                        tables.qualified(tables.internalCommand()),
+                        RowBatch.COLUMNS,
+                        RowBatch.VALUES,
+                        RUN_AT)
+                .with(new PlainInsert(tables.qualified(tables.internalCommand()), "command_name", "max_attempts"));
         this.schedule = RowBatch.BatchSql.of(SCHEDULE, schema, RUN_AT, RowBatch.ARGUMENTS);
         this.cancel = "SELECT " + schema + ".cancel_command(?::uuid)";
         this.reschedule = "SELECT " + schema + ".reschedule_command(?::uuid, " + RUN_AT
@@ -172,10 +176,9 @@ public final class Commands {
             batch.add(command.name(), command.maxAttempts(), command.content(), time.next(), command.dedup());
         }
         RowBatch.BatchSql sql = commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
-        List<ScheduleResult> results;
+        List<RowBatch.Written> results;
         try {
-            results = writer.write(
-                    connection, batch, sql, row -> new ScheduleResult(row.getObject(1, UUID.class), row.getString(2)));
+            results = writer.write(connection, batch, sql);
         } catch (SQLException e) {
             // An id that exists has one SQLSTATE, whether a unique index or an exclusion constraint guards it.
             boolean idExists = "23505".equals(e.getSQLState())
@@ -183,14 +186,14 @@ public final class Commands {
             throw idExists ? new SQLException(e.getMessage(), "23P01", e) : e;
         }
         Iterator<Command> command = commands.iterator();
-        for (ScheduleResult result : results) {
+        for (RowBatch.Written result : results) {
             Command.Dedup dedup = command.next().dedup();
-            boolean running = result.outcome().equals("RUNNING");
-            if (dedup != null && (running || result.outcome().equals("REJECTED"))) {
+            boolean running = "RUNNING".equals(result.outcome());
+            if (dedup != null && (running || "REJECTED".equals(result.outcome()))) {
                 throw new DuplicateCommandException(dedup.key(), result.id(), running);
             }
         }
-        return results.stream().map(ScheduleResult::id).toList();
+        return results.stream().map(RowBatch.Written::id).toList();
     }
 
     private static CommandChange executeChange(Connection connection, String sql, UUID id, @Nullable RunAt runAt)

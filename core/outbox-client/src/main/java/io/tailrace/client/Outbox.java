@@ -34,7 +34,8 @@ public final class Outbox {
         this.statement = mode == OutboxMode.MESSAGE
                 ? RowBatch.BatchSql.of(EMIT, schema, RowBatch.ARGUMENTS)
                 : RowBatch.BatchSql.of(
-                        INSERT, schema, tables.qualified(tables.outbox()), RowBatch.COLUMNS, RowBatch.VALUES);
+                                INSERT, schema, tables.qualified(tables.outbox()), RowBatch.COLUMNS, RowBatch.VALUES)
+                        .with(new PlainInsert(tables.qualified(tables.outbox()), "event_name", "event_version"));
         this.writer = writer;
         this.json = json;
     }
@@ -72,6 +73,8 @@ public final class Outbox {
     public List<UUID> publishAll(Connection connection, List<Event> events) throws SQLException {
         RowBatch batch = new RowBatch();
         events.forEach(event -> batch.add(event.name(), event.version(), event.content(), RunAt.NOW, null));
-        return writer.write(connection, batch, statement, row -> row.getObject(1, UUID.class));
+        return writer.write(connection, batch, statement).stream()
+                .map(RowBatch.Written::id)
+                .toList();
     }
 }

@@ -7,12 +7,15 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class RowBatch {
 
-    /** A statement in its single-row and multi-row forms. Both return one result per row, in input order. */
-    record BatchSql(String singleRow, String multiRow) {
+    /**
+     * A statement in its single-row and multi-row forms. Both return the id and perhaps an outcome for each row, in input order.
+     *
+     * @param plain the cheapest form, for one row whose id is known; null if the outcome depends on the database
+     */
+    record BatchSql(
+            String singleRow, String multiRow, @Nullable PlainInsert plain) {
 
         /**
          * Column aliases. {@code number} is an event's version or a command's attempt limit; {@code n} is the row
@@ -45,9 +53,17 @@ final class RowBatch {
                     format.replace(":rows", SINGLE_ROW).replace(":order", "").formatted(arguments),
                     format.replace(":rows", MULTI_ROW)
                             .replace(":order", "ORDER BY n")
-                            .formatted(arguments));
+                            .formatted(arguments),
+                    null);
+        }
+
+        BatchSql with(PlainInsert insert) {
+            return new BatchSql(singleRow, multiRow, insert);
         }
     }
+
+    /** @param outcome that of {@code schedule_command}; null for other statements */
+    record Written(UUID id, @Nullable String outcome) {}
 
     /** The columns that both tables have. */
     static final String COLUMNS = """
@@ -70,15 +86,34 @@ final class RowBatch {
 
     private static final long MAX_BYTES = 4L << 20;
 
-    interface ResultMapper<T> {
-        T read(ResultSet row) throws SQLException;
-    }
+    /** @param texts in the order of the statement's aliases */
+    record RowValues(List<@Nullable String> texts, Content content) {
+        private static final int HEADERS = 6;
 
-    private record RowValues(List<@Nullable String> texts, Content content) {
-        /** Positions in {@code texts}. */
-        static final int NAME = 1;
+        @Nullable
+        String name() {
+            return texts.get(1);
+        }
 
-        static final int HEADERS = 6;
+        @Nullable
+        String number() {
+            return texts.get(2);
+        }
+
+        @Nullable
+        String headers() {
+            return texts.get(HEADERS);
+        }
+
+        @Nullable
+        String instant() {
+            return texts.get(7);
+        }
+
+        @Nullable
+        String delay() {
+            return texts.get(8);
+        }
 
         @Nullable
         Bytes binary() {
@@ -124,8 +159,8 @@ final class RowBatch {
     /** Returns the name that all rows have; null if they differ. */
     @Nullable
     String commonName() {
-        String first = rows.get(0).texts().get(RowValues.NAME);
-        return rows.stream().allMatch(row -> Objects.equals(first, row.texts().get(RowValues.NAME))) ? first : null;
+        String first = rows.get(0).name();
+        return rows.stream().allMatch(row -> Objects.equals(first, row.name())) ? first : null;
     }
 
     /** Adds a header to each row that has room for it, and has none of that name. */
@@ -141,13 +176,33 @@ final class RowBatch {
         }
     }
 
-    <T> List<T> write(Connection connection, BatchSql sql, Origin origin, ResultMapper<T> reader) throws SQLException {
+    List<Written> write(Connection connection, BatchSql sql, Origin origin, RowIds ids) throws SQLException {
         if (!allowsAutocommit && connection.getAutoCommit()) {
             throw new IllegalStateException(
                     "the connection is in autocommit mode, so the row would commit separately from the application's changes;"
                             + " call setAutoCommit(false) first, or call standingAlone() on the row to allow this");
         }
-        List<T> results = new ArrayList<>(rows.size());
+        PlainInsert plain = sql.plain();
+        if (plain == null || rows.isEmpty()) {
+            return query(connection, sql, origin);
+        }
+        UUID given = rows.get(rows.size() - 1).content().id();
+        Optional<UUID> id =
+                rows.size() > 1 ? Optional.empty() : Optional.ofNullable(given).or(ids::next);
+        if (id.isPresent()) {
+            plain.write(connection, id.get(), rows.get(0), origin);
+            return List.of(new Written(id.get(), null));
+        }
+        Instant sent = ids.now();
+        List<Written> results = query(connection, sql, origin);
+        if (given == null) {
+            ids.follow(results.get(results.size() - 1).id(), sent);
+        }
+        return results;
+    }
+
+    private List<Written> query(Connection connection, BatchSql sql, Origin origin) throws SQLException {
+        List<Written> results = new ArrayList<>(rows.size());
         try (PreparedStatement statement =
                 connection.prepareStatement(rows.size() == 1 ? sql.singleRow() : sql.multiRow())) {
             int from = 0;
@@ -155,8 +210,10 @@ final class RowBatch {
                 int to = endOfStatement(from);
                 bind(statement, rows.subList(from, to), origin);
                 try (ResultSet result = statement.executeQuery()) {
+                    boolean hasOutcome = result.getMetaData().getColumnCount() > 1;
                     while (result.next()) {
-                        results.add(reader.read(result));
+                        results.add(
+                                new Written(result.getObject(1, UUID.class), hasOutcome ? result.getString(2) : null));
                     }
                 }
                 from = to;
@@ -193,12 +250,19 @@ final class RowBatch {
             }
             statement.setArray(++position, statement.getConnection().createArrayOf("bytea", binaries));
         }
+        bindOrigin(statement, position, origin);
+    }
+
+    /** Returns the position of the last parameter. */
+    static int bindOrigin(PreparedStatement statement, int after, Origin origin) throws SQLException {
+        int position = after;
         statement.setString(++position, origin.tenantId());
         statement.setString(++position, origin.userId());
         statement.setString(++position, origin.userRoles());
         statement.setString(++position, origin.correlationId());
         statement.setString(++position, origin.causationId());
         statement.setString(++position, origin.traceparent());
+        return position;
     }
 
     /** Encodes alternating names and values as an array literal, because PostgreSQL has no ragged arrays. */

@@ -7,6 +7,7 @@ import io.tailrace.client.trace.W3cContext;
 import io.tailrace.contract.record.Origin;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -15,18 +16,17 @@ import org.jspecify.annotations.Nullable;
 final class RowWriter {
     private final OriginResolver origins;
     private final @Nullable Tracing tracing;
+    private final RowIds ids = new RowIds(Clock.systemUTC());
 
     RowWriter(OriginResolver origins, @Nullable Tracing tracing) {
         this.origins = origins;
         this.tracing = tracing;
     }
 
-    /** @param sql returns a row's id in its first column */
-    <T> List<T> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql, RowBatch.ResultMapper<T> reader)
-            throws SQLException {
+    List<RowBatch.Written> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql) throws SQLException {
         Origin origin = origins.current();
         if (tracing == null || batch.size() == 0) {
-            return batch.write(connection, sql, origin, reader);
+            return batch.write(connection, sql, origin, ids);
         }
         OpenSpan span = tracing.start(SpanSpec.messaging(
                 SpanSpec.Kind.SEND, batch.commonName(), W3cContext.parse(origin.traceparent(), null)));
@@ -36,13 +36,12 @@ final class RowWriter {
             }
             Optional<W3cContext> context = span.context();
             context.flatMap(W3cContext::tracestate).ifPresent(state -> batch.offerHeader(W3cContext.TRACESTATE, state));
-            return batch.write(
-                    connection, sql, context.map(own -> withTrace(origin, own)).orElse(origin), row -> {
-                        if (batch.size() == 1) {
-                            span.set("messaging.message.id", String.valueOf(row.getObject(1)));
-                        }
-                        return reader.read(row);
-                    });
+            List<RowBatch.Written> written = batch.write(
+                    connection, sql, context.map(own -> withTrace(origin, own)).orElse(origin), ids);
+            if (batch.size() == 1) {
+                span.set("messaging.message.id", written.get(0).id().toString());
+            }
+            return written;
         } catch (SQLException | RuntimeException e) {
             span.fail(e.getClass().getName());
             throw e;

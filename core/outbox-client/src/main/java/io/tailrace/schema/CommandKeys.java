@@ -6,13 +6,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The two unique keys of the command table, and their rebuild in an upgraded installation. Such an installation keeps
- * its former keys until the operator asks, and both forms count as correct. See {@code V014__command_keys.sql}.
+ * The two unique keys of the command table, and their rebuild in an upgraded installation. That is the first
+ * part of {@link LeanTables}. See {@code V014__command_keys.sql}.
  */
 final class CommandKeys {
 
@@ -50,24 +49,13 @@ final class CommandKeys {
         return rebuilt;
     }
 
-    /** Returns advice if the table has a former key. */
-    static Optional<String> notice(Connection connection, TableNames tables) throws SQLException {
-        return hasFormerKey(SchemaShape.read(connection, tables))
-                ? Optional.of("the command table has the keys of an earlier release, so ON CONFLICT (id) fails, and a"
-                        + " dedup_key needs md5(), which FIPS mode lacks. Once no earlier release runs db migrate or db"
-                        + " check, run tailrace db migrate --rebuild-command-keys")
-                : Optional.empty();
-    }
-
     /**
      * Builds the new keys beside the former ones while the table is in use, then drops the former ones. After a crash
      * the former keys still hold, and the next call replaces a half-built index.
-     *
-     * @return false if there was nothing to do
      */
-    static boolean rebuild(Connection connection, TableNames tables, Consumer<String> progress) throws SQLException {
+    static void rebuild(Connection connection, TableNames tables, Consumer<String> progress) throws SQLException {
         if (!hasFormerKey(SchemaShape.read(connection, tables))) {
-            return false;
+            return;
         }
         MigrationLock lock = new MigrationLock(connection, tables.schema(), MigrationLock.MAX_ATTEMPTS, progress);
         runAlone(connection, tables, () -> {
@@ -85,7 +73,6 @@ final class CommandKeys {
                     "dropping the former keys",
                     () -> SchemaJdbc.run(connection, SqlTemplate.of(tables).fillResource("drop_former_keys.sql")));
         });
-        return true;
     }
 
     /**
@@ -129,7 +116,7 @@ final class CommandKeys {
         }
     }
 
-    private static boolean hasFormerKey(SchemaShape shape) {
+    static boolean hasFormerKey(SchemaShape shape) {
         return KEYS.stream().map(Key::former).anyMatch(shape.definitions()::containsKey);
     }
 

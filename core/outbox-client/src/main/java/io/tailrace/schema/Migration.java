@@ -27,7 +27,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 5;
+    static final int REVISION = 6;
 
     static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
 
@@ -45,9 +45,20 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             "limit_backlog",
             "limit_woken");
 
+    static final Migration LEAN_TABLES = versioned(17, "lean_tables", Scope.ALL);
+
     /** The repeatable files that an existing schema gets only with a later version. */
     private static final Map<String, Migration> INTRODUCED_BY = Map.of(
-            "R__schedules", SCHEDULES, "R__schedule_runs", SCHEDULES, "R__permits", PERMITS, "R__parking", PERMITS);
+            "R__schedules",
+            SCHEDULES,
+            "R__schedule_runs",
+            SCHEDULES,
+            "R__permits",
+            PERMITS,
+            "R__parking",
+            PERMITS,
+            "R__triggers",
+            LEAN_TABLES);
 
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
     static final List<Migration> ALL = List.of(
@@ -75,6 +86,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(14, "message_key", Scope.ALL, "message_key"),
             SCHEDULES,
             PERMITS,
+            LEAN_TABLES,
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
@@ -87,7 +99,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("schedules", Scope.ALL),
             repeatable("schedule_runs", Scope.ALL),
             repeatable("emit", Scope.ALL),
-            repeatable("inserts", Scope.ALL));
+            repeatable("inserts", Scope.ALL),
+            repeatable("triggers", Scope.ALL));
 
     private static final Map<String, String> RELEASED_CHECKSUMS = SqlTemplate.readResource(
                     "released_checksums.properties")

@@ -134,6 +134,7 @@ final class Migrator {
         requireNoDifferences(compareShape(), "the tables do not match this release");
         if (scope == Scope.ALL) {
             setReplicaIdentity();
+            lock.runWithRetries("repairing the triggers", () -> changes.addAll(Triggers.repair(connection, tables)));
             lock.runWithTimeout("creating the publication", this::ensurePublication);
             lock.runWithTimeout("creating the slot", this::ensureSlotAndSource);
         }

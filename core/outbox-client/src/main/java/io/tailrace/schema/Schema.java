@@ -128,13 +128,17 @@ public final class Schema {
     /**
      * Compares the database with the schema of this release. Read-only.
      *
-     * <p>Covers columns, types, defaults, nullability, indexes, constraints, functions, Tailrace's publication, and
-     * other publications that block changes. Additional objects are reported only if they can reject rows.
+     * <p>Covers columns, types, defaults, nullability, indexes, constraints, functions, triggers, Tailrace's
+     * publication, and other publications that block changes. Additional objects are reported only if they can reject rows.
      */
     public static List<Difference> differences(Connection connection, TableNames tables, Scope scope)
             throws SQLException {
         List<Difference> differences = new ArrayList<>(
                 SchemaComparison.compare(tables, SchemaShape.expected(scope), SchemaShape.read(connection, tables)));
+        // The comparison of triggers needs a function and the tables.
+        if (scope == Scope.ALL && differences.isEmpty()) {
+            differences.addAll(Triggers.differences(connection, tables));
+        }
         boolean hasSource = differences.stream().noneMatch(d -> d.where().equals(tables.qualified(TableNames.SOURCE)));
         String publication = "";
         if (scope == Scope.ALL && hasSource) {
@@ -195,20 +199,20 @@ public final class Schema {
     }
 
     /**
-     * Gives the command table of an upgraded installation the keys of a new one, while it is in use. Earlier releases
-     * keep running, but their {@link #migrate} and {@link #differences} reject the new keys. The schema must be migrated.
+     * Gives the tables of an upgraded installation the form of new ones, while they are in use. Earlier releases keep
+     * running, but their {@link #migrate} and {@link #differences} reject that form. The schema must be migrated.
      *
      * @param connection as for {@link #migrate}
-     * @return false if the table already has these keys
+     * @return false if the tables already have that form
      */
-    public static boolean rebuildCommandKeys(Connection connection, TableNames tables, Consumer<String> progress)
+    public static boolean makeTablesLean(Connection connection, TableNames tables, Consumer<String> progress)
             throws SQLException {
-        return CommandKeys.rebuild(connection, tables, progress);
+        return LeanTables.convert(connection, tables, progress);
     }
 
-    /** Returns advice if {@link #rebuildCommandKeys} has work to do. Read-only. */
-    public static Optional<String> commandKeysNotice(Connection connection, TableNames tables) throws SQLException {
-        return CommandKeys.notice(connection, tables);
+    /** Returns advice if {@link #makeTablesLean} has work to do. Read-only. */
+    public static Optional<String> leanTablesNotice(Connection connection, TableNames tables) throws SQLException {
+        return LeanTables.notice(connection, tables);
     }
 
     /** Reads the source row; empty until a migration has written it. The {@code source} table must exist. */

@@ -32,8 +32,9 @@ final class SchemaComparison {
     }
 
     static List<Difference> compare(TableNames tables, SchemaShape expected, SchemaShape actual) {
-        SchemaComparison comparison = new SchemaComparison(tables, expected, actual.withCurrentKeys());
-        expected.definitions().forEach(comparison::checkExpected);
+        SchemaComparison comparison =
+                new SchemaComparison(tables, expected.withFormerChecksOf(actual), actual.asLean());
+        comparison.expected.definitions().forEach(comparison::checkExpected);
         comparison.actual.definitions().forEach(comparison::checkAdditional);
         return List.copyOf(comparison.differences);
     }

@@ -21,7 +21,7 @@ final class SqlTemplate {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([a-z_]+)}");
 
     /** The dollar quotes around function bodies. A name that contains one would end the body. */
-    private static final List<String> BODY_QUOTES = List.of("$sql$", "$v7$");
+    private static final List<String> BODY_QUOTES = List.of("$sql$");
 
     private final Map<String, String> values;
 
@@ -37,6 +37,8 @@ final class SqlTemplate {
                 .with("command", identifier(tables.schema()) + "." + identifier(tables.internalCommand()))
                 .with("outbox_text", literal(tables.qualified(tables.outbox())))
                 .with("command_text", literal(tables.qualified(tables.internalCommand())))
+                .with("outbox_name_text", literal(tables.outbox()))
+                .with("command_name_text", literal(tables.internalCommand()))
                 .with("delivery_text", literal(tables.qualified("delivery")))
                 .with("source_text", literal(tables.qualified(TableNames.SOURCE)))
                 .with("outbox_columns", String.join(", ", CapturedColumns.OUTBOX))

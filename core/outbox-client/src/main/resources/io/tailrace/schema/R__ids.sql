@@ -6,17 +6,11 @@ BEGIN
         CREATE OR REPLACE FUNCTION ${schema}.new_id() RETURNS uuid LANGUAGE sql VOLATILE PARALLEL SAFE
             RETURN pg_catalog.uuidv7();
     ELSE
-        CREATE OR REPLACE FUNCTION ${schema}.new_id() RETURNS uuid LANGUAGE plpgsql VOLATILE PARALLEL SAFE
-            SET search_path = pg_catalog, pg_temp AS $v7$
-        DECLARE
-            micros bigint := (extract(epoch FROM clock_timestamp()) * 1000000)::bigint;
-        BEGIN
-            RETURN (lpad(to_hex(micros / 1000), 12, '0')
-                || '7' || lpad(to_hex((micros % 1000) * 4096 / 1000), 3, '0')
-                -- The second half of a version 4 id, which has the same variant bits.
-                || right(replace(gen_random_uuid()::text, '-', ''), 16))::uuid;
-        END
-        $v7$;
+        -- One expression, which PostgreSQL inlines. The end of a version 4 id has the same variant bits.
+        CREATE OR REPLACE FUNCTION ${schema}.new_id() RETURNS uuid LANGUAGE sql VOLATILE PARALLEL SAFE
+            RETURN (pg_catalog.overlay(pg_catalog.lpad(pg_catalog.to_hex(
+                    (pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 4096000::float8)::bigint), 15, '0'), '7', 13, 0)
+                || pg_catalog.right(pg_catalog.gen_random_uuid()::text, 18))::uuid;
     END IF;
 END
 $sql$;

@@ -1,10 +1,11 @@
--- Triggers and replica identity of the captured tables. Locks a table only if one of them is missing.
+-- The trigger functions and the replica identity of the captured tables. Locks a table only if its identity is missing.
 
 -- A role that may read the outbox needs no further grant. Other roles see no row.
 CREATE OR REPLACE VIEW ${schema}.event_insert_time WITH (security_barrier) AS
     SELECT * FROM ${schema}.dated_event WHERE (SELECT pg_catalog.has_table_privilege(${outbox_text}::text, 'SELECT'));
 GRANT SELECT ON ${schema}.event_insert_time TO PUBLIC;
 
+-- For an outbox of the form before V017. check_event does this for a lean one.
 CREATE OR REPLACE FUNCTION ${schema}.record_insert_time() RETURNS trigger
     LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
@@ -32,20 +33,31 @@ BEGIN
 END
 $sql$;
 
+-- Every business transaction runs the fill_ and check_ functions below, which explains their form:
+-- * Each function and operator that is reached is set up again in each transaction. So a short test lets ordinary rows skip the rest.
+-- * SET search_path is slow. Every function, operator and type MUST be qualified instead, because the caller chooses the path and the
+--   check_ functions run as the owner. NULLIF, IN and BETWEEN would use the caller's operators.
+
 -- ORMs list every column and send NULL for unset ones. The triggers replace those with the defaults.
-CREATE OR REPLACE FUNCTION ${schema}.fill_event() RETURNS trigger
-    LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
+CREATE OR REPLACE FUNCTION ${schema}.fill_event() RETURNS trigger LANGUAGE plpgsql AS $sql$
 BEGIN
+    IF NEW.id IS NOT NULL AND NEW.occurred_at IS NOT NULL AND NEW.payload_binary IS NULL THEN
+        RETURN NEW;
+    END IF;
     IF NEW.id IS NULL THEN
         NEW.id := ${schema}.new_id();
     END IF;
-    NEW.occurred_at := coalesce(NEW.occurred_at, clock_timestamp());
-    -- Some ORMs write an unset JSON field as JSON null.
+    IF NEW.occurred_at IS NULL THEN
+        NEW.occurred_at := pg_catalog.clock_timestamp();
+    END IF;
     IF NEW.payload_binary IS NOT NULL THEN
-        NEW.payload := nullif(NEW.payload::text, 'null');
+        -- Some ORMs write an unset JSON field as JSON null.
+        IF NEW.payload::pg_catalog.text OPERATOR(pg_catalog.=) 'null' THEN
+            NEW.payload := NULL;
+        END IF;
         -- The binary payload of such a row chooses its topic. A role with TRIGGER could replace this check anyway.
-        IF NEW.event_name = 'tailrace.debezium-row' THEN
-            IF NOT has_table_privilege(${outbox_text}::text, 'TRIGGER') THEN
+        IF NEW.event_name OPERATOR(pg_catalog.=) 'tailrace.debezium-row' THEN
+            IF NOT pg_catalog.has_table_privilege(${outbox_text}::pg_catalog.text, 'TRIGGER') THEN
                 RAISE insufficient_privilege USING MESSAGE = 'the event name tailrace.debezium-row is reserved for tailrace db move-in',
                     HINT = 'Insert into the table that was moved in.';
             END IF;
@@ -56,42 +68,135 @@ END
 $sql$;
 
 -- Applications have INSERT column by column. They may list the executor's columns, but only with initial values.
-CREATE OR REPLACE FUNCTION ${schema}.fill_command() RETURNS trigger
-    LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
+CREATE OR REPLACE FUNCTION ${schema}.fill_command() RETURNS trigger LANGUAGE plpgsql AS $sql$
 BEGIN
+    IF NEW.id IS NOT NULL AND NEW.run_at IS NOT NULL AND NEW.created_at IS NOT NULL AND (NEW.payload IS NULL OR NEW.payload_binary IS NULL)
+        AND NEW.status OPERATOR(pg_catalog.=) 'PENDING' AND (NEW.turn OPERATOR(pg_catalog.|) NEW.attempts) OPERATOR(pg_catalog.=) 0 AND NOT NEW.halts
+        AND NEW.place IS NULL AND NEW.claim_token IS NULL AND coalesce(NEW.hold, NEW.last_error, NEW.reason) IS NULL
+        AND coalesce(NEW.not_before, NEW.claimed_until, NEW.first_failed_at, NEW.failed_at, NEW.announced_at, NEW.completed_at) IS NULL
+    THEN
+        IF NOT pg_catalog.has_table_privilege(TG_RELID, 'INSERT, UPDATE') THEN
+            NEW.created_at := pg_catalog.clock_timestamp();
+        END IF;
+        RETURN NEW;
+    END IF;
     IF NEW.id IS NULL THEN
         NEW.id := ${schema}.new_id();
     END IF;
-    NEW.run_at := coalesce(NEW.run_at, now());
-    NEW.status := coalesce(nullif(NEW.status, ''), 'PENDING');
+    NEW.run_at := coalesce(NEW.run_at, pg_catalog.now());
+    NEW.status := CASE WHEN NEW.status OPERATOR(pg_catalog.<>) '' THEN NEW.status ELSE 'PENDING' END;
     NEW.turn := coalesce(NEW.turn, 0);
     NEW.attempts := coalesce(NEW.attempts, 0);
     NEW.halts := coalesce(NEW.halts, false);
-    IF NEW.payload_binary IS NOT NULL THEN
-        NEW.payload := nullif(NEW.payload::text, 'null');
+    IF NEW.payload_binary IS NOT NULL AND NEW.payload::pg_catalog.text OPERATOR(pg_catalog.=) 'null' THEN
+        NEW.payload := NULL;
     END IF;
-    IF has_table_privilege(TG_RELID, 'INSERT, UPDATE') THEN
-        NEW.created_at := coalesce(NEW.created_at, clock_timestamp());
+    IF pg_catalog.has_table_privilege(TG_RELID, 'INSERT, UPDATE') THEN
+        NEW.created_at := coalesce(NEW.created_at, pg_catalog.clock_timestamp());
         RETURN NEW;
     END IF;
-    IF NEW.status <> 'PENDING' OR NEW.turn <> 0 OR NEW.attempts <> 0 OR NEW.halts OR concat(NEW.place, NEW.not_before, NEW.hold,
-            NEW.claim_token, NEW.claimed_until, NEW.last_error, NEW.first_failed_at, NEW.failed_at, NEW.reason, NEW.announced_at,
-            NEW.completed_at) <> '' THEN
+    IF NEW.status OPERATOR(pg_catalog.<>) 'PENDING' OR (NEW.turn OPERATOR(pg_catalog.|) NEW.attempts) OPERATOR(pg_catalog.<>) 0 OR NEW.halts
+        OR pg_catalog.concat(NEW.place, NEW.not_before, NEW.hold, NEW.claim_token, NEW.claimed_until, NEW.last_error,
+            NEW.first_failed_at, NEW.failed_at, NEW.reason, NEW.announced_at, NEW.completed_at) OPERATOR(pg_catalog.<>) ''
+    THEN
         RAISE insufficient_privilege USING
-            MESSAGE = format('permission denied for table %I: only the executor sets the state of a command', TG_TABLE_NAME),
+            MESSAGE = pg_catalog.format('permission denied for table %I: only the executor sets the state of a command', TG_TABLE_NAME),
             HINT = 'Omit status and the columns after it, or write DEFAULT or NULL. To delay a command, set run_at.';
     END IF;
     NEW.hold := NULL;
     NEW.last_error := NULL;
     NEW.reason := NULL;
-    NEW.created_at := clock_timestamp();
+    NEW.created_at := pg_catalog.clock_timestamp();
     RETURN NEW;
 END
 $sql$;
 
+-- Refuses a row that breaks a limit, with the error of the constraint that V001 or V012 has for it. PostgreSQL tests constraints in
+-- the order of their names. row_name is null for a row that may have any size; root is the table's name, relation that of a partition.
+CREATE OR REPLACE FUNCTION ${schema}.check_row(r anyelement, row_name text, max_attempts integer, root text, home name, relation name)
+    RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    rule text := CASE
+        WHEN length(r.causation_id) > 64 THEN '_causation_id_check'
+        WHEN num_nonnulls(r.payload, r.payload_binary) > 1 THEN '_check'
+        WHEN length(r.content_type) > 255 THEN '_content_type_check'
+        WHEN length(r.correlation_id) > 64 THEN '_correlation_id_check'
+        WHEN max_attempts < 1 THEN '_max_attempts_check'
+        WHEN length(r.ordering_key) > 512 THEN '_ordering_key_check'
+        WHEN length(r.tenant_id) > 64 THEN '_tenant_id_check'
+        WHEN length(r.traceparent) > 128 THEN '_traceparent_check'
+        WHEN length(r.user_id) > 64 THEN '_user_id_check'
+        WHEN length(r.user_roles) > 512 THEN '_user_roles_check' END;
+BEGIN
+    IF rule IS NOT NULL THEN
+        -- The cast shortens a long table name, as PostgreSQL does when it names a constraint.
+        rule := substr((rule || root)::name, length(rule) + 1) || rule;
+    ELSIF octet_length(row_name)::bigint + coalesce(octet_length(r.headers::text), 0) + coalesce(octet_length(r.payload::text), 0)
+            + 2::bigint * coalesce(octet_length(r.payload_binary), 0) > 67108864 THEN
+        rule := 'row_size_check';
+    ELSE
+        RETURN;
+    END IF;
+    RAISE check_violation USING CONSTRAINT = rule, TABLE = relation, SCHEMA = home,
+        MESSAGE = format('new row for relation "%s" violates check constraint "%s"', relation, rule);
+END
+$sql$;
+
+-- The check_ functions take the place of CHECK constraints and of a trigger's WHEN, which PostgreSQL parses anew for each statement.
+-- Their test reads only the stored sizes. Values of 64 KiB cannot decompress to the limit of a row.
+CREATE OR REPLACE FUNCTION ${schema}.check_event() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $sql$
+BEGIN
+    IF NEW.payload IS NOT NULL AND NEW.payload_binary IS NOT NULL
+        OR greatest(pg_catalog.pg_column_size(NEW.payload), pg_catalog.pg_column_size(NEW.payload_binary),
+            pg_catalog.pg_column_size(NEW.headers)) OPERATOR(pg_catalog.>) 65536
+        OR greatest(pg_catalog.octet_length(NEW.event_name), pg_catalog.octet_length(NEW.ordering_key),
+            pg_catalog.octet_length(NEW.user_roles)) OPERATOR(pg_catalog.>) 512
+        OR greatest(pg_catalog.octet_length(NEW.content_type), pg_catalog.octet_length(NEW.tenant_id),
+            pg_catalog.octet_length(NEW.user_id), pg_catalog.octet_length(NEW.correlation_id),
+            pg_catalog.octet_length(NEW.causation_id), pg_catalog.octet_length(NEW.traceparent)) OPERATOR(pg_catalog.>) 64
+    THEN
+        PERFORM ${schema}.check_row(NEW, NEW.event_name, NULL, ${outbox_name_text}, TG_TABLE_SCHEMA, TG_TABLE_NAME);
+    END IF;
+    IF NEW.occurred_at OPERATOR(pg_catalog.<) pg_catalog.statement_timestamp()
+        OR NEW.occurred_at OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp()
+    THEN
+        -- A subscriber gets the insert times from its publisher.
+        IF (NEW.occurred_at OPERATOR(pg_catalog.<) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.-) interval '1 second')
+                OR NEW.occurred_at OPERATOR(pg_catalog.>) (pg_catalog.clock_timestamp() OPERATOR(pg_catalog.+) interval '1 second'))
+            AND TG_OP OPERATOR(pg_catalog.=) 'INSERT'
+            AND pg_catalog.current_setting('session_replication_role') OPERATOR(pg_catalog.<>) 'replica'
+        THEN
+            INSERT INTO ${schema}.dated_event VALUES (NEW.id, NEW.occurred_at, pg_catalog.clock_timestamp());
+        END IF;
+    END IF;
+    RETURN NULL;
+END
+$sql$;
+
+-- A command that has a place or has ended may have any size, so that one from before V012 can still run.
+CREATE OR REPLACE FUNCTION ${schema}.check_command() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $sql$
+BEGIN
+    IF NEW.payload IS NOT NULL AND NEW.payload_binary IS NOT NULL OR NEW.max_attempts OPERATOR(pg_catalog.<) 1
+        OR greatest(pg_catalog.pg_column_size(NEW.payload), pg_catalog.pg_column_size(NEW.payload_binary),
+            pg_catalog.pg_column_size(NEW.headers)) OPERATOR(pg_catalog.>) 65536
+        OR greatest(pg_catalog.octet_length(NEW.command_name), pg_catalog.octet_length(NEW.ordering_key),
+            pg_catalog.octet_length(NEW.user_roles)) OPERATOR(pg_catalog.>) 512
+        OR greatest(pg_catalog.octet_length(NEW.content_type), pg_catalog.octet_length(NEW.tenant_id),
+            pg_catalog.octet_length(NEW.user_id), pg_catalog.octet_length(NEW.correlation_id),
+            pg_catalog.octet_length(NEW.causation_id), pg_catalog.octet_length(NEW.traceparent)) OPERATOR(pg_catalog.>) 64
+    THEN
+        PERFORM ${schema}.check_row(NEW,
+            CASE WHEN NEW.place IS NULL AND NEW.status OPERATOR(pg_catalog.=) 'PENDING' THEN NEW.command_name END,
+            NEW.max_attempts, ${command_name_text}, TG_TABLE_SCHEMA, TG_TABLE_NAME);
+    END IF;
+    RETURN NULL;
+END
+$sql$;
+
 -- PostgreSQL refuses UPDATE and DELETE on a table without a replica identity once any publication publishes them, and the captured
--- tables have no key. A new partition does not inherit the setting, so migrations and executors call this again. Returns the changed
--- tables.
+-- tables have no primary key. A new partition does not inherit the setting, so migrations and executors call this again. Returns the
+-- changed tables. V017 makes the index on id the identity of commands. It stays so unless that index is dropped, or another
+-- tool publishes their changes with a row filter, which may need any column.
 -- The identity is set before a publication needs it, or cancel_command would fail in applications' transactions until then. An event
 -- trigger could cover new partitions, but only a superuser can create one.
 -- Locks: each changed table, exclusively.
@@ -103,7 +208,11 @@ BEGIN
     FOR name IN SELECT c.oid::regclass::text FROM pg_class c
             WHERE c.oid IN (SELECT t.relid FROM pg_partition_tree(${outbox_text}) t
                     UNION VALUES (${outbox_text}::regclass), (${command_text}::regclass))
-                AND c.relkind IN ('r', 'p') AND c.relreplident IN ('d', 'n') AND pg_has_role(c.relowner, 'USAGE')
+                AND c.relkind IN ('r', 'p') AND pg_has_role(c.relowner, 'USAGE')
+                AND (c.relreplident IN ('d', 'n') OR c.relreplident = 'i' AND (
+                    NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisreplident)
+                    OR EXISTS (SELECT FROM pg_publication_rel r JOIN pg_publication p ON p.oid = r.prpubid
+                        WHERE r.prrelid = c.oid AND r.prqual IS NOT NULL AND (p.pubupdate OR p.pubdelete))))
             ORDER BY c.relispartition, c.oid
     LOOP
         EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', name);
@@ -125,28 +234,6 @@ BEGIN
         EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %I.set_replica_identity() TO %s', ${schema_text}, executor);
         EXECUTE pg_catalog.format('GRANT SELECT, DELETE ON %I.dated_event TO %s', ${schema_text}, executor);
     END LOOP;
-END
-$sql$;
-
--- To change the definition of a trigger, also drop it in a versioned migration.
-DO $sql$
-BEGIN
-    IF NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = ${outbox_text}::regclass AND tgname = 'record_insert_time') THEN
-        -- AFTER, so that a row that ON CONFLICT skips is not recorded.
-        CREATE OR REPLACE TRIGGER record_insert_time AFTER INSERT ON ${outbox} FOR EACH ROW
-            WHEN (NEW.occurred_at NOT BETWEEN statement_timestamp() - interval '1 second' AND clock_timestamp() + interval '1 second')
-            EXECUTE FUNCTION ${schema}.record_insert_time();
-    END IF;
-    IF NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = ${outbox_text}::regclass AND tgname = 'fill_event') THEN
-        CREATE OR REPLACE TRIGGER fill_event BEFORE INSERT ON ${outbox} FOR EACH ROW EXECUTE FUNCTION ${schema}.fill_event();
-    END IF;
-    IF NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = ${outbox_text}::regclass AND tgname = 'refuse_event_move') THEN
-        CREATE OR REPLACE TRIGGER refuse_event_move BEFORE UPDATE OF occurred_at ON ${outbox} FOR EACH ROW
-            EXECUTE FUNCTION ${schema}.refuse_event_move();
-    END IF;
-    IF NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = ${command_text}::regclass AND tgname = 'fill_command') THEN
-        CREATE TRIGGER fill_command BEFORE INSERT ON ${command} FOR EACH ROW EXECUTE FUNCTION ${schema}.fill_command();
-    END IF;
 END
 $sql$;
 

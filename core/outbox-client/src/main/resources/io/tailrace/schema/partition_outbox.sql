@@ -9,8 +9,7 @@ DECLARE
     has_view boolean := pg_catalog.to_regclass(pg_catalog.format('%I.outbox_insert', ${schema_text})) IS NOT NULL;
     oldest timestamptz;
     unique_id text;
-    triggers json;
-    own record;
+    repair text;
     unread record;
     granted record;
 BEGIN
@@ -28,18 +27,11 @@ BEGIN
     IF FOUND THEN
         RAISE EXCEPTION 'A partitioned outbox cannot have a unique index on id. Fix: stop using ON CONFLICT (id), then DROP INDEX %', unique_id;
     END IF;
-    SELECT pg_catalog.json_object_agg(tgname, pg_catalog.pg_get_triggerdef(oid)) INTO triggers FROM pg_catalog.pg_trigger
-        WHERE tgrelid = ${outbox_text}::regclass AND tgname IN ('fill_event', 'record_insert_time', 'refuse_event_move');
     ALTER TABLE ${outbox} RENAME TO ${outbox_first_name};
     CREATE TABLE ${outbox} (LIKE ${outbox_first} INCLUDING ALL) PARTITION BY RANGE (occurred_at);
     EXECUTE pg_catalog.format('COMMENT ON TABLE %s IS %L', ${outbox_text},
         pg_catalog.obj_description(${outbox_first_text}::regclass, 'pg_class'));
     COMMENT ON TABLE ${outbox_first} IS NULL;
-    -- LIKE copies no triggers. Every partition gets those of the root.
-    FOR own IN SELECT * FROM pg_catalog.json_each_text(triggers) LOOP
-        EXECUTE pg_catalog.format('DROP TRIGGER %I ON %s', own.key, ${outbox_first_text});
-        EXECUTE own.value;
-    END LOOP;
     -- The view has followed the renamed table.
     IF has_view THEN
         CREATE OR REPLACE VIEW ${schema}.outbox_insert WITH (security_barrier) AS SELECT * FROM ${outbox} WHERE false;
@@ -63,6 +55,10 @@ BEGIN
         ALTER TABLE ${outbox_first} RENAME TO ${outbox_default_name};
         ALTER TABLE ${outbox} ATTACH PARTITION ${outbox_default} DEFAULT;
     END;
+    -- LIKE copies no triggers. Those of the root replace the old table's, and every partition gets them.
+    FOREACH repair IN ARRAY ARRAY(SELECT statement FROM ${schema}.trigger_repairs()) LOOP
+        EXECUTE repair;
+    END LOOP;
     ALTER TABLE ${outbox} REPLICA IDENTITY FULL;
     ALTER TABLE ${outbox_default} REPLICA IDENTITY FULL;
     FOR granted IN

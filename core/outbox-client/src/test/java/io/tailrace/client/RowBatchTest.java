@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -50,6 +51,24 @@ class RowBatchTest {
                                     connection,
                                     "SELECT count(DISTINCT cmin::text), min(run_at) > now() + '59 min' FROM tailrace.internal_command"))
                     .containsExactly("2|t");
+        }
+    }
+
+    /** The client makes most of these ids itself, and must not take the time for them from an application's id. */
+    @Test
+    void idsOfSingleRowsRiseWithTheDatabasesClock(Stack stack) throws SQLException {
+        Event old = Event.of("a.old").id(UUID.fromString("01000000-0000-7000-8000-000000000000"));
+        try (Connection connection = ClientTestDatabase.begin(stack)) {
+            List<String> ids = new ArrayList<>(rows(connection, "SELECT tailrace.new_id()"));
+            Outbox outbox = TailraceClient.create().outbox();
+            for (int n = 0; n < 20; n++) {
+                ids.add(outbox.publish(connection, Event.of("a.b")).toString());
+                outbox.publishAll(connection, List.of(old, old));
+            }
+
+            assertThat(ids).isSorted();
+            assertThat(rows(connection, "SELECT id FROM tailrace.outbox WHERE event_name = 'a.b' ORDER BY ctid"))
+                    .isEqualTo(ids.subList(1, ids.size()));
         }
     }
 

@@ -40,7 +40,7 @@ class CommandKeysTest {
         try (Connection connection = stack.connect()) {
             migrate(stack, connection);
 
-            assertThat(Schema.commandKeysNotice(connection, TableNames.DEFAULT)).isEmpty();
+            assertThat(Schema.leanTablesNotice(connection, TableNames.DEFAULT)).isEmpty();
             assertDeduplicates(connection, "ü \\x \\101");
             assertDeduplicates(connection, "ü \\x A");
             assertThat(rows(connection, INSERT_ONCE)).hasSize(1);
@@ -57,7 +57,7 @@ class CommandKeysTest {
             migrate(stack, connection);
 
             assertThat(rows(connection, KEYS)).isEqualTo(released);
-            assertThat(Schema.commandKeysNotice(connection, TableNames.DEFAULT)).isPresent();
+            assertThat(Schema.leanTablesNotice(connection, TableNames.DEFAULT)).isPresent();
             assertDeduplicates(connection, "before");
             stack.execute("INSERT INTO tailrace.internal_command (id, command_name) VALUES ('" + ID + "', 'a')");
             assertKnownIdFails(connection);
@@ -68,10 +68,10 @@ class CommandKeysTest {
                     "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'tailrace.tailrace_command_id'::regclass",
                     DISABLE_MD5);
             assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
-            assertThat(Schema.rebuildCommandKeys(connection, TableNames.DEFAULT, line -> {}))
+            assertThat(Schema.makeTablesLean(connection, TableNames.DEFAULT, line -> {}))
                     .isTrue();
 
-            assertThat(Schema.rebuildCommandKeys(connection, TableNames.DEFAULT, line -> {}))
+            assertThat(Schema.makeTablesLean(connection, TableNames.DEFAULT, line -> {}))
                     .isFalse();
             assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
             assertThat(rows(connection, "SELECT outcome FROM tailrace.schedule_command('a', 'before')"))
@@ -90,9 +90,9 @@ class CommandKeysTest {
             migrate(stack, connection);
             Migrator impatient = new Migrator(other, TableNames.DEFAULT, Scope.ALL, ownership, 1, line -> {});
 
-            assertThat(Schema.rebuildCommandKeys(connection, TableNames.DEFAULT, building -> {
+            assertThat(Schema.makeTablesLean(connection, TableNames.DEFAULT, building -> {
                         assertThatCode(() -> impatient.migrate(Grants.NONE)).doesNotThrowAnyException();
-                        assertThatThrownBy(() -> Schema.rebuildCommandKeys(other, TableNames.DEFAULT, line -> {}))
+                        assertThatThrownBy(() -> Schema.makeTablesLean(other, TableNames.DEFAULT, line -> {}))
                                 .hasMessageContaining("another session is already rebuilding");
                     }))
                     .isTrue();

@@ -66,11 +66,9 @@ class InputLimitsTest {
             }
             // An existing command that exceeds the limit can still run.
             SchemaJdbc.run(connection, """
-                    INSERT INTO tailrace.internal_command (command_name) VALUES ('a');
+                    INSERT INTO tailrace.internal_command (command_name, content_type) VALUES ('a', repeat('x', 99));
                     DO $do$ BEGIN
-                        EXECUTE (SELECT 'ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check, ADD CONSTRAINT row_size_check '
-                                || replace(pg_get_constraintdef(oid), '67108864', '0') || ' NOT VALID' FROM pg_constraint
-                            WHERE conname = 'row_size_check' AND conrelid = 'tailrace.internal_command'::regclass);
+                        EXECUTE replace(pg_get_functiondef('tailrace.check_row'::regproc), '67108864', '0');
                     END $do$""");
             assertThat(
                             SchemaTestDatabase.rows(

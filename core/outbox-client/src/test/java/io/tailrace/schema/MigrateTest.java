@@ -57,6 +57,7 @@ class MigrateTest {
                         "applied V014 message_key",
                         "applied V015 schedules",
                         "applied V016 permits",
+                        "applied V017 lean_tables",
                         "applied R inbox",
                         "applied R delivery_claims",
                         "applied R messages",
@@ -70,6 +71,7 @@ class MigrateTest {
                         "applied R schedule_runs",
                         "applied R emit",
                         "applied R inserts",
+                        "applied R triggers",
                         "created publication " + owner.publication(),
                         "created slot " + owner.slot(),
                         "recorded the owner of the tables: namespace %s, slot %s, publication %s"

@@ -67,7 +67,7 @@ class PartitionedOutboxTest {
                     connection,
                     // Simulates an upgraded table, whose existing rows were not validated against the constraint.
                     """
-                    ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check, ADD CONSTRAINT row_size_check CHECK (event_name <> '') NOT VALID;
+                    ALTER TABLE tailrace.outbox ADD CHECK (event_name <> '') NOT VALID;
                     INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')""");
             Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
             SchemaJdbc.run(connection, """
@@ -130,18 +130,15 @@ class PartitionedOutboxTest {
             assertThat(SchemaTestDatabase.rows(
                             connection, "SELECT id FROM tailrace.dated_event WHERE occurred_at = '1990-01-01'"))
                     .hasSize(1);
+        }
+    }
 
-            // Adding the size limit does not scan the partitions.
-            SchemaJdbc.run(connection, """
-                    ALTER TABLE tailrace.outbox DROP CONSTRAINT row_size_check;
-                    ALTER TABLE tailrace.internal_command DROP CONSTRAINT row_size_check;
-                    DROP FUNCTION tailrace.fill_event(), tailrace.fill_command(), tailrace.set_replica_identity() CASCADE;
-                    DROP FUNCTION tailrace.record_insert_time(), tailrace.refuse_event_move() CASCADE;
-                    DROP TABLE tailrace.dated_event CASCADE;
-                    ALTER TABLE tailrace.source DROP COLUMN max_record_bytes, DROP COLUMN refusal;
-                    DELETE FROM tailrace.schema_version WHERE description IN ('limits', 'R__inserts')""");
-            assertThat(SchemaTestDatabase.migrate(stack).done())
-                    .containsExactly("applied V012 limits", "applied R inserts");
+    @Test
+    void upgradeAddsTheSizeLimitWithoutScanningPartitions(Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            UpgradeTest.installReleaseInUse(
+                    connection, SchemaTestDatabase.ownership(stack), UpgradeTest.FIRST_RELEASE, true);
+            SchemaTestDatabase.migrate(stack);
             assertThat(
                             SchemaTestDatabase.rows(
                                     connection,

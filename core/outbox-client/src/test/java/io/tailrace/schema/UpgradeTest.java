@@ -23,7 +23,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class UpgradeTest {
 
     /** The last schema version of release 0.1.0. Later ones are those of 0.2.0. */
-    private static final int FIRST_RELEASE = 11;
+    static final int FIRST_RELEASE = 11;
+
+    static final int SECOND_RELEASE = 13;
 
     /** @param version the last applied version; below 11 simulates an interrupted migration */
     @ParameterizedTest
@@ -47,7 +49,7 @@ class UpgradeTest {
                         connection,
                         template.fillResource("publication.sql") + template.fillResource("partition_outbox.sql"));
             }
-            List<String> fresh = dump(connection, partitioned);
+            List<String> fresh = dump(connection);
             connection.rollback();
 
             installRelease(connection, scope, version);
@@ -60,7 +62,7 @@ class UpgradeTest {
             connection.setAutoCommit(true);
             Schema.migrate(connection, TableNames.DEFAULT, scope, ownership);
 
-            List<String> upgraded = dump(connection, partitioned);
+            List<String> upgraded = dump(connection);
             assertThat(upgraded).filteredOn(line -> !fresh.contains(line)).isEmpty();
             assertThat(upgraded).containsExactlyInAnyOrderElementsOf(fresh);
         }
@@ -119,20 +121,27 @@ class UpgradeTest {
         assertThat(SchemaTestDatabase.migrate(stack).done()).contains("applied V015 schedules");
     }
 
-    /** An upgrade does not scan partitions, so their size check stays NOT VALID. */
-    private static List<String> dump(Connection connection, boolean partitioned) throws Exception {
-        return SchemaTestDatabase.rows(connection, SqlTemplate.readResource("dump.sql")).stream()
-                .map(line -> partitioned ? line.replace(" NOT VALID", "") : line)
-                .toList();
+    private static List<String> dump(Connection connection) throws Exception {
+        return SchemaTestDatabase.rows(connection, SqlTemplate.readResource("dump.sql"));
     }
 
     /** Installs release 0.1.0 with its publication, slot and source row, as an installation in use has them. */
     static void installReleaseInUse(Connection connection, Ownership ownership) throws Exception {
-        installRelease(connection, Scope.ALL, FIRST_RELEASE);
+        installReleaseInUse(connection, ownership, FIRST_RELEASE, false);
+    }
+
+    static void installReleaseInUse(Connection connection, Ownership ownership, int version, boolean partitioned)
+            throws Exception {
+        installRelease(connection, Scope.ALL, version);
         for (String file : List.of("publication", "slot", "source")) {
             SchemaJdbc.run(
                     connection,
                     SqlTemplate.of(TableNames.DEFAULT).with(ownership).fill(readReleasedFile(FIRST_RELEASE, file)));
+        }
+        if (partitioned) {
+            String sql = PartitionedOutbox.template(TableNames.DEFAULT, ownership)
+                    .fill(readReleasedFile(version, "partition_outbox"));
+            SchemaJdbc.inTransaction(connection, () -> SchemaJdbc.run(connection, sql));
         }
     }
 

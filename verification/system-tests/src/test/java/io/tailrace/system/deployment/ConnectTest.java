@@ -197,9 +197,11 @@ class ConnectTest {
         routed.awaitRows(List.of(app.insertEvent("shop.placed", "before", 0)));
         stack.execute("""
                 BEGIN;
+                ALTER TABLE %1$s DISABLE TRIGGER tailrace_check;
                 ALTER TABLE %1$s RENAME payload TO body;
                 INSERT INTO %1$s (event_name, ordering_key, body) VALUES ('shop.placed', 'renamed', '{"n": 0}');
                 ALTER TABLE %1$s RENAME body TO payload;
+                ALTER TABLE %1$s ENABLE ALWAYS TRIGGER tailrace_check;
                 COMMIT""".formatted(TestApplication.EVENTS));
         awaitFailure("there is no column payload");
 
