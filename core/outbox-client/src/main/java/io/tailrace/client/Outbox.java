@@ -35,7 +35,7 @@ public final class Outbox {
                 ? RowBatch.BatchSql.of(EMIT, schema, RowBatch.ARGUMENTS)
                 : RowBatch.BatchSql.of(
                                 INSERT, schema, tables.qualified(tables.outbox()), RowBatch.COLUMNS, RowBatch.VALUES)
-                        .with(new PlainInsert(tables.qualified(tables.outbox()), "event_name", "event_version"));
+                        .with(new PlainInsert(tables.qualified(tables.outbox()), "event_name", "event_version", false));
         this.writer = writer;
         this.json = json;
     }

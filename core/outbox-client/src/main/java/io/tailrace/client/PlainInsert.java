@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nameColumn the table's column for the row's name
  * @param numberColumn its column for an event's version or a command's attempt limit
+ * @param hasRunAt whether the table has a due time
  */
-record PlainInsert(String table, String nameColumn, String numberColumn) {
+record PlainInsert(String table, String nameColumn, String numberColumn, boolean hasRunAt) {
 
     private record Extra(String column, String expression, Object value) {}
 
@@ -35,8 +36,9 @@ record PlainInsert(String table, String nameColumn, String numberColumn) {
         add(set, "headers", "json_object(?::text[])", row.headers());
         add(set, "run_at", "?", row.instant());
         add(set, "run_at", "clock_timestamp() + ?::interval", row.delay());
+        boolean isDueNow = hasRunAt && row.instant() == null && row.delay() == null;
 
-        try (PreparedStatement statement = connection.prepareStatement(sql(set))) {
+        try (PreparedStatement statement = connection.prepareStatement(sql(set, isDueNow))) {
             statement.setObject(1, id);
             statement.setString(2, row.name());
             statement.setString(3, row.content().key());
@@ -54,9 +56,10 @@ record PlainInsert(String table, String nameColumn, String numberColumn) {
         }
     }
 
-    private String sql(List<Extra> set) {
-        StringBuilder columns = new StringBuilder();
-        StringBuilder values = new StringBuilder();
+    private String sql(List<Extra> set, boolean isDueNow) {
+        // Not the column's default, which would ignore the clock of the testing kit.
+        StringBuilder columns = new StringBuilder(isDueNow ? ", run_at" : "");
+        StringBuilder values = new StringBuilder(isDueNow ? ", now()" : "");
         for (Extra extra : set) {
             columns.append(", ").append(extra.column());
             values.append(", ").append(extra.expression());
