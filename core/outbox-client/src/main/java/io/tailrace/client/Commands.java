@@ -56,7 +56,8 @@ public final class Commands {
                         RowBatch.COLUMNS,
                         RowBatch.VALUES,
                         RUN_AT)
-                .with(new PlainInsert(tables.qualified(tables.internalCommand()), "command_name", "max_attempts", true));
+                .with(new PlainInsert(
+                        tables.qualified(tables.internalCommand()), "command_name", "max_attempts", true));
         this.schedule = RowBatch.BatchSql.of(SCHEDULE, schema, RUN_AT, RowBatch.ARGUMENTS);
         this.cancel = "SELECT " + schema + ".cancel_command(?::uuid)";
         this.reschedule = "SELECT " + schema + ".reschedule_command(?::uuid, " + RUN_AT

@@ -146,6 +146,13 @@ class RowRulesTest {
                         table, way, List.of(new Value("payload", payload), new Value("payload_binary", "x"))));
             }
         }
+        if (table.equals("outbox")) {
+            List<Value> reserved =
+                    List.of(new Value("event_name", "tailrace.debezium-row"), new Value("payload_binary", "x"));
+            for (Way way : Way.values()) {
+                attempts.add(new Attempt(table, way, reserved));
+            }
+        }
         Random random = new Random(SEED);
         for (int i = 0; i < RANDOM_ROWS; i++) {
             Way way = Way.values()[random.nextInt(Way.values().length)];
