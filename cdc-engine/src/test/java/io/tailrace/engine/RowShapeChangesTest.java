@@ -32,6 +32,8 @@ class RowShapeChangesTest {
     @Test
     void renamedColumnStopsTheEngineUntilItsRowIsRecovered(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
+        // The trigger would refuse the row. An upgraded installation does not have it.
+        stack.execute("ALTER TABLE tailrace.outbox DISABLE TRIGGER tailrace_check");
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("BEGIN; " + insert(OUTBOX, 1)
                     + "; ALTER TABLE tailrace.outbox RENAME event_name TO x"

@@ -78,7 +78,7 @@ record DatabaseRequirements(
                     FROM generate_series(1, current_setting('max_locks_per_transaction')::integer) AS n)""";
 
     /**
-     * The unmet requirements, each with its fix.
+     * The unmet requirements, each with its fix. Commits only after a repair; see {@link FilteredPublication}.
      *
      * @throws SQLException also when the server is read-only, or out of disk space or locks
      */
@@ -93,6 +93,7 @@ record DatabaseRequirements(
                 rows.table,
                 connection.createArrayOf("text", privileges.toArray()),
                 Sql.array(connection, "text", all, function -> schema + "." + function));
+        FilteredPublication.repairOrDescribe(connection, rows.names, rows.table).ifPresent(problems::add);
         requireHealthyServer(connection);
         return problems;
     }

@@ -26,6 +26,11 @@ class LeanTablesTest {
     private static final String COMPLETE =
             "UPDATE tailrace.internal_command SET status = 'COMPLETED', completed_at = now()";
 
+    /** Begins with the empty word. */
+    private static final String PATH_FREE_WORDS =
+            " BEGIN END IF THEN RETURN PERFORM INSERT INTO VALUES IS NOT NULL AND OR"
+                    + " NEW TG_OP TG_TABLE_SCHEMA TG_TABLE_NAME greatest interval";
+
     @Test
     void upgradeKeepsTheReleasedFormUntilTheStep(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
@@ -148,6 +153,35 @@ class LeanTablesTest {
                     "ALTER FUNCTION tailrace.fill_event VOLATILE; ALTER FUNCTION tailrace.check_event VOLATILE",
                     "ALTER FUNCTION tailrace.check_row VOLATILE");
             SchemaJdbc.run(application, insert);
+        }
+    }
+
+    @Test
+    void insertFailsWhileALimitedColumnIsRenamed(Stack stack) throws Exception {
+        SchemaTestDatabase.migrate(stack);
+        stack.execute("ALTER TABLE tailrace.outbox RENAME event_name TO other");
+
+        assertThatThrownBy(() -> stack.execute("INSERT INTO tailrace.outbox (other) VALUES ('a.b')"))
+                .hasMessageContaining("has no field \"event_name\"");
+    }
+
+    /** Every name in such a function must be qualified, or a writer could run code as the owner. */
+    @Test
+    void functionsWithoutASearchPathQualifyEveryName(Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            SchemaTestDatabase.install(connection, Scope.ALL);
+            List<String> bodies = rows(connection, """
+                    SELECT prosrc FROM pg_proc
+                    WHERE pronamespace = 'tailrace'::regnamespace AND prosecdef AND proconfig IS NULL""");
+
+            assertThat(bodies).hasSize(2);
+            for (String body : bodies) {
+                String code = body.replaceAll("--.*|'[^']*'|OPERATOR\\(pg_catalog\\.[^)]+\\)", " ")
+                        .replaceAll("(NEW|pg_catalog|\"tailrace\")\\.\\w+", " ");
+                // What is left of the syntax looks up no name. A CASE with an operand would.
+                assertThat(code.replaceAll("CASE WHEN|\\b\\d+\\b", " ").split("[\\s(),;]+", -1))
+                        .isSubsetOf(PATH_FREE_WORDS.split(" ", -1));
+            }
         }
     }
 

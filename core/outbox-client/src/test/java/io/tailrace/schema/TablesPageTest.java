@@ -17,6 +17,9 @@ class TablesPageTest {
 
     private static final String OVERVIEW = "All tables and views";
 
+    /** A value in {@code ARRAY['A', 'B']} or in {@code '{A,B}'}. */
+    private static final Pattern STATUS = Pattern.compile("['{,](\\w+)(?=['},])");
+
     /** Grants and {@code db move-in} create these, so the shape file lacks them. */
     private static final List<String> CREATED_LATER =
             List.of("outbox_insert: view", "internal_command_insert: view", "moved_table: table");
@@ -59,7 +62,7 @@ class TablesPageTest {
         for (String relation : List.of("internal_command", "delivery")) {
             List<String> allowed = names(relation, "check").stream()
                     .filter(check -> check.startsWith("CHECK ((status = ANY"))
-                    .flatMap(check -> Pattern.compile("'(\\w+)'").matcher(check).results())
+                    .flatMap(check -> STATUS.matcher(check).results())
                     .map(status -> status.group(1))
                     .toList();
 

@@ -139,8 +139,10 @@ class VerifyCalmTest {
             assertThat(pipeline.parts.run("commands paused")).contains("shop.unhandled");
 
             stack.execute("""
+                    ALTER TABLE tailrace.outbox DISABLE TRIGGER tailrace_check;
                     ALTER TABLE tailrace.outbox RENAME event_name TO other;
                     INSERT INTO tailrace.outbox (other) VALUES ('sales.seen');
+                    ALTER TABLE tailrace.outbox ENABLE ALWAYS TRIGGER tailrace_check;
                     ALTER TABLE tailrace.outbox RENAME other TO event_name""");
             await().atMost(TIMEOUT)
                     .until(() -> pipeline.parts.health(PipelineStage.ENGINE).state() == Health.State.FAILED);

@@ -32,8 +32,10 @@ final class SqlSurface {
                 FROM pg_proc WHERE pronamespace = ?::regnamespace
             """;
 
-    /** Keys that reject the same rows as the released ones, and so are no new requirement. */
-    private static final Map<String, String> EQUIVALENT_KEYS = Map.of(
+    /** Constraints that reject the same rows as the released ones, and so are no new requirement. */
+    private static final Map<String, String> EQUIVALENTS = Map.of(
+            "internal_command: must satisfy CHECK ((status = ANY ('{PENDING,COMPLETED,DEAD,CANCELLED}'::text[]))) NOT VALID",
+            "internal_command: must satisfy CHECK ((status = ANY (ARRAY['PENDING'::text, 'COMPLETED'::text, 'DEAD'::text, 'CANCELLED'::text])))",
             "internal_command: must satisfy btree (id)",
             "internal_command: must satisfy EXCLUDE USING hash (id WITH =)",
             "internal_command: must satisfy btree (sha256(decode(replace(dedup_key, chr(92), repeat(chr(92), 2)), 'escape'::text)))",
@@ -57,6 +59,6 @@ final class SqlSurface {
 
     private static String asReleased(String line) {
         String[] parts = line.split("(?= WHERE )", 2);
-        return EQUIVALENT_KEYS.getOrDefault(parts[0], parts[0]) + (parts.length == 2 ? parts[1] : "");
+        return EQUIVALENTS.getOrDefault(parts[0], parts[0]) + (parts.length == 2 ? parts[1] : "");
     }
 }
