@@ -32,6 +32,8 @@ class RowShapeChangesTest {
     @Test
     void renamedColumnStopsTheEngineUntilItsRowIsRecovered(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
+        // The trigger would refuse the row. An upgraded installation does not have it.
+        stack.execute("ALTER TABLE tailrace.outbox DISABLE TRIGGER tailrace_check");
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             stack.execute("BEGIN; " + insert(OUTBOX, 1)
                     + "; ALTER TABLE tailrace.outbox RENAME event_name TO x"
@@ -151,6 +153,7 @@ class RowShapeChangesTest {
         stack.execute(
                 "ALTER PUBLICATION %s SET TABLE tailrace.outbox, tailrace.internal_command"
                         .formatted(config.publication()),
+                "DROP TRIGGER tailrace_check ON tailrace.internal_command",
                 """
                 DO $$ DECLARE name text; BEGIN
                     FOR name IN SELECT viewname FROM pg_views WHERE schemaname = 'tailrace' AND viewname LIKE '%command%'
