@@ -47,8 +47,9 @@ public record ClaimedRow(
             @Nullable String reason,
             @Nullable String error) {
 
-        static final Progress UNSTAMPED =
-                new Progress("PENDING", 0, 0, OptionalInt.empty(), null, null, null, null, null, null);
+        static Progress unstamped(OptionalInt maxAttempts) {
+            return new Progress("PENDING", 0, 0, maxAttempts, null, null, null, null, null, null);
+        }
     }
 
     public boolean isDead() {

@@ -21,6 +21,7 @@ import java.util.UUID;
 public final class InboxTable extends RowTable {
 
     private final String claimSql;
+    private final Completion completion;
 
     /** @param limit the server ends a claim's transaction after this time */
     public InboxTable(String subscription, TableNames names, Duration limit) {
@@ -30,8 +31,8 @@ public final class InboxTable extends RowTable {
                 "delivery",
                 DatabaseRequirements.INBOX,
                 "t.subscription = q.subscription AND t.event_id = q.id",
-                names.qualified("complete_claimed_delivery") + "(?,?,?,?,?,?,?,?,?)",
                 limit);
+        this.completion = Completion.of("", names.qualified("complete_claimed_delivery") + "(?,?,?,?,?,?,?,?,?)");
         this.claimSql = select("claim_delivery", 10) + "; " + SAVEPOINT;
     }
 
@@ -61,6 +62,11 @@ public final class InboxTable extends RowTable {
                 request.rejected(),
                 event.raw().committedMillis(),
                 limitMillis);
+    }
+
+    @Override
+    Completion completion(Connection connection) {
+        return completion;
     }
 
     @Override

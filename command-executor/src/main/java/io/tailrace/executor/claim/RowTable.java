@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Locks (claims) command or inbox rows and writes (stamps) their outcomes. Every method runs in the transaction of its
- * connection, and only {@link #completeAndCommit} ends it. The SQL functions document their locks. Immutable.
+ * connection, and only those that say so end it. The SQL functions document their locks. Immutable.
  *
  * <p>Statements that do not need each other's results are sent in one round trip. Each keeps its own snapshot, and the
  * server stops at the first error.
@@ -33,16 +33,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      * Precedes every stamp. A row that the transaction locks and a subtransaction updates gets a MultiXact. Its old index entries are
      * then never marked dead, and each order check visits all rows completed since the last VACUUM.
      */
-    private static final String RELEASE = "RELEASE " + SAVEPOINT;
-
-    /** The SQLSTATE of {@code width_bucket} with zero buckets. Plain SQL cannot raise a code of its own. */
-    private static final String CLAIM_LOST = "2201G";
-
-    private static final String NO_SAVEPOINT = "3B001";
-
-    /** Turns false into an error, so that the server does not reach the COMMIT. */
-    private static final String COMPLETE_AND_COMMIT =
-            RELEASE + "; SELECT width_bucket(0, 0, 1, (%s IS TRUE)::int) AS fails_if_claim_is_lost; COMMIT";
+    static final String RELEASE = "RELEASE " + SAVEPOINT;
 
     private static final String REFUND = """
             UPDATE %1$s c
@@ -76,12 +67,9 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     final int limitMillis;
     private final DatabaseRequirements requirements;
     private final String rowCondition;
-    private final String complete;
-    private final String completeAndCommit;
 
     /**
      * @param rowCondition selects the row {@code t} by {@code q.id} and {@code q.subscription}
-     * @param completion the call of the function that completes a row
      * @param limit the server ends a claim's transaction after this time
      */
     RowTable(
@@ -90,7 +78,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
             String table,
             DatabaseRequirements requirements,
             String rowCondition,
-            String completion,
             Duration limit) {
         this.names = names;
         this.channel = channel;
@@ -98,8 +85,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
         this.limitMillis = Math.toIntExact(limit.toMillis());
         this.requirements = requirements;
         this.rowCondition = rowCondition;
-        this.complete = "SELECT " + completion;
-        this.completeAndCommit = COMPLETE_AND_COMMIT.formatted(completion);
     }
 
     /** Returns the unmet database requirements, each with its fix. */
@@ -112,21 +97,20 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
 
     /** Stamps the row as completed. If this returns false the claim is lost, and the caller must roll back. */
     public boolean complete(Connection connection, Claim claim) throws SQLException {
-        return Sql.isTrue(connection, complete, completionParameters(claim));
+        return Sql.isTrue(connection, completion(connection).alone(), completionParameters(claim));
     }
 
-    /**
-     * Like {@link #complete}, and commits in the same round trip.
-     *
-     * @param async do not wait for the WAL flush; allowed only if {@link #allowsAsyncCommit}
-     */
-    public boolean completeAndCommit(Connection connection, Claim claim, boolean async) throws SQLException {
-        if (async && !allowsAsyncCommit()) {
-            throw new IllegalArgumentException("bug in the executor: only commands may use synchronous_commit=off");
-        }
-        String sql = async ? "SET LOCAL synchronous_commit TO off; " + completeAndCommit : completeAndCommit;
-        return runUnlessClaimLost(connection, sql, completionParameters(claim));
+    /** Like {@link #complete}, and releases the claim's savepoint first. For a caller that commits by itself. */
+    public boolean releaseAndComplete(Connection connection, Claim claim) throws SQLException {
+        return runUnlessClaimLost(connection, completion(connection).orFail(), completionParameters(claim));
     }
+
+    /** Like {@link #releaseAndComplete}, and commits in the same round trip. The commit waits for the WAL flush. */
+    public boolean completeAndCommit(Connection connection, Claim claim) throws SQLException {
+        return runUnlessClaimLost(connection, completion(connection).andCommit(), completionParameters(claim));
+    }
+
+    abstract Completion completion(Connection connection) throws SQLException;
 
     abstract Object[] completionParameters(Claim claim);
 
@@ -136,11 +120,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      */
     public boolean allowsAsyncCommit() {
         return channel.equals(Topics.COMMANDS);
-    }
-
-    /** Releases the claim's savepoint. If this returns false the claim is lost, and the caller must roll back. */
-    public boolean releaseSavepoint(Connection connection) throws SQLException {
-        return runUnlessClaimLost(connection, RELEASE);
     }
 
     /** Rolls back the handler's writes and keeps the claim's locks. Works once for each claim. */
@@ -312,14 +291,13 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
                 row.getString("row_error"));
     }
 
-    /** A handler that ended the transaction has also removed the savepoint. */
     private static boolean runUnlessClaimLost(Connection connection, String sql, Object... parameters)
             throws SQLException {
         try {
             Sql.run(connection, sql, parameters);
             return true;
         } catch (SQLException error) {
-            if (NO_SAVEPOINT.equals(error.getSQLState()) || CLAIM_LOST.equals(error.getSQLState())) {
+            if (Completion.meansClaimLost(error)) {
                 return false;
             }
             throw error;

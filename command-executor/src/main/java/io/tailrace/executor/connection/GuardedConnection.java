@@ -14,6 +14,7 @@ import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,12 @@ public final class GuardedConnection implements AutoCloseable {
             "setClientInfo",
             "beginRequest",
             "endRequest");
+
+    private static final int MAX_ALLOWED_STATEMENTS = 1_000;
+    private static final int MAX_ALLOWED_LENGTH = 2_000;
+
+    /** SQL that has passed the check. Handlers send the same few statements again and again. */
+    private static final Set<String> ALLOWED = ConcurrentHashMap.newKeySet();
 
     private final Connection handlerConnection;
     private volatile boolean invalidated;
@@ -126,9 +133,12 @@ public final class GuardedConnection implements AutoCloseable {
         }
 
         private static void checkSql(String sql) throws SQLException {
+            if (ALLOWED.contains(sql)) {
+                return;
+            }
             String verb = ForbiddenSqlScanner.findFirst(sql);
             switch (verb) {
-                case "" -> {}
+                case "" -> remember(sql);
                 case "SET" -> throw sessionStateError(verb, "use SET LOCAL");
                 case "SET_CONFIG" ->
                     throw sessionStateError("set_config(…)", "pass the literal true as its third argument");
@@ -139,6 +149,16 @@ public final class GuardedConnection implements AutoCloseable {
                                     verb.toLowerCase(Locale.ROOT) + "(…)",
                                     "use the function with xact in its name, such as pg_advisory_xact_lock")
                             : transactionControlError(verb);
+            }
+        }
+
+        private static void remember(String sql) {
+            // Statements with literals never repeat, and must not keep the others out.
+            if (ALLOWED.size() >= MAX_ALLOWED_STATEMENTS) {
+                ALLOWED.clear();
+            }
+            if (sql.length() <= MAX_ALLOWED_LENGTH) {
+                ALLOWED.add(sql);
             }
         }
 

@@ -113,6 +113,10 @@ public final class Limits implements AutoCloseable {
         waking.start();
     }
 
+    public boolean isLimited(String name) {
+        return rules.isLimited(name);
+    }
+
     /** Decides on a row whose claim may lead to a run. */
     public Admission admit(RowTask task) {
         String name = task.flow().name();

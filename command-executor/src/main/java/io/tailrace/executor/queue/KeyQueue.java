@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The queued rows of one ordering key in one partition, oldest first.
  *
- * <p>A non-empty queue is either ready, taken by a worker, or delayed on the timer. {@link KeyedWorkerPool} guards it with
+ * <p>A non-empty queue is either ready, taken or {@linkplain Worker held} by a worker, or delayed on the timer.
+ * {@link KeyedWorkerPool} guards it with
  * its lock; the public methods take that lock themselves. A worker may call them while it has the queue.
  */
 public final class KeyQueue {
@@ -22,6 +23,10 @@ public final class KeyQueue {
 
     /** Further queues that the worker of this queue has taken. */
     List<KeyQueue> borrowed = List.of();
+
+    /** Null between turns. */
+    @Nullable
+    Worker worker;
 
     /** Identifies a queue by partition assignment and {@link QueuedRecord#queueKey}. */
     record Id(PartitionAssignment assignment, Object queueKey) {}
@@ -75,6 +80,7 @@ public final class KeyQueue {
         tasks.forEach(RowTask::repack);
         tasks.removeIf(task -> task.finished);
         current = null;
+        worker = null;
     }
 
     /** Returns the tasks that have an attachment, or none while a worker has the queue. */
@@ -88,6 +94,28 @@ public final class KeyQueue {
 
     public RowTask head() {
         return Objects.requireNonNull(current, "bug in the executor: a key's queue is read while no worker owns it");
+    }
+
+    /** The worker whose turn this key has. */
+    public Worker worker() {
+        return Objects.requireNonNull(worker, "bug in the executor: a key's queue is read while no worker owns it");
+    }
+
+    /** Lets a held key have turns again, for its unfinished rows. Any thread may call it, once. */
+    public void letGo() {
+        owner.letGo(this);
+    }
+
+    /** Returns the first task that is not among these; null if there is none. */
+    public @Nullable RowTask firstExcept(List<RowTask> processed) {
+        synchronized (owner) {
+            for (RowTask task : tasks) {
+                if (!processed.contains(task)) {
+                    return task;
+                }
+            }
+            return null;
+        }
     }
 
     /** Returns the tasks after the head, in order; empty for an unkeyed row. */

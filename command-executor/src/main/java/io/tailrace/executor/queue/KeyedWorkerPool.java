@@ -15,9 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -48,7 +46,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
     private final Scheduler scheduler;
-    private final ExecutorService threads = Executors.newCachedThreadPool(workerThreads());
+    private final ExecutorService threads = Executors.newCachedThreadPool(Worker.threads());
     private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-timer", 1);
     private final Duration isolationTimeout;
 
@@ -71,17 +69,6 @@ public final class KeyedWorkerPool implements AutoCloseable {
     KeyedWorkerPool(WorkerCounts workers, Predicate<String> isExternal, Duration isolationTimeout) {
         this.scheduler = new Scheduler(workers, isExternal);
         this.isolationTimeout = isolationTimeout;
-    }
-
-    /** One worker may start another, which must not inherit what a handler has left on its thread, such as a tenant. */
-    private static ThreadFactory workerThreads() {
-        ClassLoader loader = Thread.currentThread().getContextClassLoader();
-        AtomicInteger count = new AtomicInteger();
-        return task -> {
-            Thread thread = Daemons.threadWithoutLocals("tailrace-executor-worker-" + count.incrementAndGet(), task);
-            thread.setContextClassLoader(loader);
-            return thread;
-        };
     }
 
     /**
@@ -263,6 +250,20 @@ public final class KeyedWorkerPool implements AutoCloseable {
         return tasks;
     }
 
+    /** See {@link KeyQueue#letGo}. */
+    void letGo(KeyQueue held) {
+        synchronized (this) {
+            if (release(held)) {
+                scheduler.add(held);
+                dispatch();
+            }
+            if (isActive(held.assignment())) {
+                return;
+            }
+        }
+        notifyDropped(held.tasksWithAttachment().toList());
+    }
+
     /** Gives a thread to each key that can start. */
     private void dispatch() {
         Turn turn = nextTurn();
@@ -293,6 +294,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     private void work(Turn first) {
         Turn turn = first;
         while (turn != null) {
+            Worker worker = new Worker(this, scheduler, turn);
             Duration wait = ERROR_BACKOFF;
             try {
                 wait = Objects.requireNonNull(processor).apply(turn.queue());
@@ -300,13 +302,14 @@ public final class KeyedWorkerPool implements AutoCloseable {
                 LOG.error(
                         "Unexpected error in a worker; retrying the row in {} ms: {}",
                         ERROR_BACKOFF.toMillis(),
-                        turn.head().record(),
+                        worker.turn().head().record(),
                         e);
             }
             if (Thread.interrupted()) {
                 LOG.trace("Ignoring a late interrupt for a handler that has returned");
             }
-            turn = returnQueue(turn, wait);
+            worker.cancelReservation();
+            turn = returnQueue(worker.turn(), wait);
         }
     }
 
@@ -352,7 +355,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     /** Returns whether the queue has rows left to run. */
-    private boolean release(KeyQueue queue) {
+    boolean release(KeyQueue queue) {
         queue.release();
         if (queue.isEmpty()) {
             queues.remove(queue.id, queue);

@@ -88,6 +88,9 @@ final class ReadyKeys {
         }
     }
 
+    /** A key that has left its line, and whose turn begins when the worker's present one ends. */
+    record Reservation(KeyQueue queue, Kind kind) {}
+
     private final Capacity capacity;
     private final Set<Scope> suspended;
     private final Map<String, Name> names = new HashMap<>();
@@ -104,7 +107,7 @@ final class ReadyKeys {
     }
 
     /** @param keepsPlace whether the key goes to the front of its line, because it could not use its turn */
-    void add(KeyQueue queue, Kind kind, boolean keepsPlace) {
+    Line add(KeyQueue queue, Kind kind, boolean keepsPlace) {
         Line line = lines.computeIfAbsent(new LineId(queue.flow(), kind), id -> {
             Name name = names.computeIfAbsent(id.flow().name(), any -> new Name());
             name.lines++;
@@ -116,6 +119,7 @@ final class ReadyKeys {
             line.keys.addLast(queue);
         }
         update(line);
+        return line;
     }
 
     /** Starts the next turn. Returns null if no key that may start has a free worker. */
@@ -157,12 +161,36 @@ final class ReadyKeys {
         return turn;
     }
 
+    /**
+     * Takes the key out of its line that would start if the turn ended now. Returns null if that key is not wanted, and
+     * never a key behind it.
+     */
+    @Nullable
+    Reservation reserveAfter(Turn turn, Predicate<Line> isWanted) {
+        if (waiting.isEmpty() || turn.isSpare()) {
+            return null;
+        }
+        Name name = waiting.iterator().next();
+        Line line = name.waiting.iterator().next();
+        if (capacity.room(running.size() - 1, name.running(), false) != Room.ANY || !isWanted.test(line)) {
+            return null;
+        }
+        KeyQueue queue = line.keys.removeFirst();
+        queue.acquire();
+        update(line);
+        return new Reservation(queue, line.id.kind());
+    }
+
+    Turn start(Reservation reserved, long now) {
+        return start(add(reserved.queue(), reserved.kind(), true), false, now);
+    }
+
     /** Ends a turn. Add its key again first, or a line with only that key would forget the time that it has used. */
-    void finish(Turn turn, long now) {
+    void finish(Turn turn, boolean hasRun, long now) {
         Line line = turn.line();
         running.remove(turn);
         line.onSpareWorkers -= turn.isSpare() ? 1 : 0;
-        if (turn.head().finished) {
+        if (hasRun) {
             line.isQuick = line.id.kind() == Kind.NORMAL && !turn.isSlow(now);
         }
         waiting.finish(line.name, turn.nameCharge(), now - turn.startNanos());

@@ -1,6 +1,7 @@
 package io.tailrace.executor.queue;
 
 import io.tailrace.executor.queue.ReadyKeys.Kind;
+import io.tailrace.executor.queue.ReadyKeys.Reservation;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
 import java.util.HashSet;
 import java.util.List;
@@ -89,7 +90,36 @@ final class Scheduler {
                     turn.line().id.kind() == Kind.RETRY && turn.head().wasRefused();
             add(turn.queue(), kindAfter(turn, now), !turn.head().finished && !joinsRefused);
         }
-        keysOf(turn.line().id.flow().name()).finish(turn, now);
+        keysOf(turn.line().id.flow().name()).finish(turn, turn.head().finished, now);
+    }
+
+    /**
+     * See {@link ReadyKeys#reserveAfter}. Slow keys and suspects are not reserved, nor a row that has a turn in order to ask
+     * the limits.
+     */
+    @Nullable
+    Reservation reserveAfter(Turn turn, Predicate<RowTask> isWanted) {
+        return transactional.reserveAfter(turn, line -> switch (line.id.kind()) {
+            case SLOW, SUSPECT, REFUSED_RETRY -> false;
+            case NORMAL, BURST, RETRY ->
+                !line.nextRow().staysSuspect
+                        && (allowedOne.isEmpty()
+                                || !allowedOne.contains(line.nextRow().scope()))
+                        && isWanted.test(line.nextRow());
+        });
+    }
+
+    /** Returns a reserved key to the front of its line. */
+    void cancel(Reservation reserved) {
+        add(reserved.queue(), reserved.kind(), true);
+    }
+
+    /** Ends a turn whose head has run, without adding its key again, and starts that of the reserved key. */
+    Turn passOn(Turn turn, Reservation reserved, long now) {
+        // In this order, or a line of both keys would forget the time that it has used.
+        Turn next = transactional.start(reserved, now);
+        transactional.finish(turn, true, now);
+        return next;
     }
 
     /** A turn that a limit has refused tells nothing about the key's speed. */

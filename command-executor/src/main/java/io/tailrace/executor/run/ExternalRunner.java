@@ -41,7 +41,6 @@ final class ExternalRunner {
         // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
         batch.state().lease(new ExternalRun(connection, context, claim, decision));
         connection.commit();
-        batch.onCommit(false);
     }
 
     void call(ClaimState state, Runnable onEntry) {

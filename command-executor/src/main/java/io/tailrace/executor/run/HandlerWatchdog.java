@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.slf4j.Logger;
@@ -41,7 +42,15 @@ public final class HandlerWatchdog implements AutoCloseable {
     /** Separate from the timer, so that a slow lease renewal cannot delay a timeout. Its threads start on demand. */
     private final ScheduledThreadPoolExecutor renewals = Daemons.timer("tailrace-executor-lease", 2);
 
+    /** Separate too, because a flush may wait for a standby, and its replies for Kafka. */
+    private final ScheduledThreadPoolExecutor flushes = Daemons.timer("tailrace-executor-flush", 1);
+
     private volatile boolean stopped;
+
+    /** Guarded by this, as is its time. */
+    private @Nullable Future<?> nextCheck;
+
+    private long nextCheckNanos;
 
     /** The reason why a run was aborted, if it was. */
     enum AbortReason {
@@ -58,10 +67,9 @@ public final class HandlerWatchdog implements AutoCloseable {
      * @param connection the connection whose statement an abort cancels; null for an external handler
      */
     WatchedRun watch(@Nullable Connection connection, Duration timeout, Claim claim) {
-        WatchedRun run = new WatchedRun(connection, claim);
+        WatchedRun run = new WatchedRun(connection, claim, System.nanoTime() + timeout.toNanos());
         activeRuns.add(run);
-        run.timeoutTask =
-                timer.schedule(() -> run.abort(AbortReason.TIMEOUT), timeout.toMillis(), TimeUnit.MILLISECONDS);
+        checkNoLaterThan(run.deadlineNanos);
         // Checked after registering the run, so that a concurrent stopAll() cannot miss it.
         if (stopped || timer.isShutdown()) {
             run.abort(AbortReason.STOP);
@@ -69,10 +77,40 @@ public final class HandlerWatchdog implements AutoCloseable {
         return run;
     }
 
+    /** One timer task serves all runs. A task for each would wake the timer's thread for every row. */
+    private synchronized void checkNoLaterThan(long deadlineNanos) {
+        if (nextCheck == null || deadlineNanos - nextCheckNanos < 0) {
+            if (nextCheck != null) {
+                nextCheck.cancel(false);
+            }
+            nextCheckNanos = deadlineNanos;
+            nextCheck = timer.schedule(this::abortOverdue, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void abortOverdue() {
+        // First, so that a run which the loop misses schedules a check itself.
+        synchronized (this) {
+            nextCheck = null;
+        }
+        for (WatchedRun run : activeRuns) {
+            if (run.deadlineNanos - System.nanoTime() > 0) {
+                checkNoLaterThan(run.deadlineNanos);
+            } else if (run.isOverdue.compareAndSet(false, true)) {
+                timer.execute(() -> run.abort(AbortReason.TIMEOUT));
+            }
+        }
+    }
+
     /** Repeats a lease renewal until it is cancelled or throws. */
     Future<?> scheduleRenewal(Duration lease, Runnable renewal) {
         long millis = lease.dividedBy(CHECKS_PER_LEASE).toMillis();
         return renewals.scheduleWithFixedDelay(renewal, millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Schedules the flush of commits whose worker may be held up by its next handler. */
+    Future<?> scheduleFlush(Duration delay, Runnable flush) {
+        return flushes.schedule(flush, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** Returns the number of handlers that ignore their timeout. Each occupies a worker. */
@@ -93,7 +131,7 @@ public final class HandlerWatchdog implements AutoCloseable {
         return new Health(
                 Health.State.WAITING,
                 "a handler is still running after its timeout and ignores the interrupt: rowId=%s name=%s%s"
-                        .formatted(runs.get(0).rowId, runs.get(0).name, more));
+                        .formatted(runs.get(0).rowId, SafeText.of(runs.get(0).name), more));
     }
 
     private List<WatchedRun> stuckRuns() {
@@ -110,6 +148,7 @@ public final class HandlerWatchdog implements AutoCloseable {
     public void close() {
         timer.shutdownNow();
         renewals.shutdownNow();
+        flushes.shutdownNow();
     }
 
     /** A running handler that can be aborted. */
@@ -119,7 +158,8 @@ public final class HandlerWatchdog implements AutoCloseable {
         private final @Nullable Connection connection;
         private final UUID rowId;
         private final String name;
-        private volatile @Nullable Future<?> timeoutTask;
+        private final long deadlineNanos;
+        private final AtomicBoolean isOverdue = new AtomicBoolean();
         private boolean finished;
 
         /** Written under the lock but read without it, because a hanging cancel holds the lock. */
@@ -127,10 +167,11 @@ public final class HandlerWatchdog implements AutoCloseable {
 
         private AbortReason abortReason = AbortReason.NONE;
 
-        private WatchedRun(@Nullable Connection connection, Claim claim) {
+        private WatchedRun(@Nullable Connection connection, Claim claim, long deadlineNanos) {
+            this.deadlineNanos = deadlineNanos;
             this.connection = connection;
             this.rowId = claim.id();
-            this.name = SafeText.of(claim.name());
+            this.name = claim.name();
         }
 
         synchronized void abort(AbortReason reason) {
@@ -140,7 +181,7 @@ public final class HandlerWatchdog implements AutoCloseable {
             abortReason = reason;
             thread.interrupt();
             if (reason == AbortReason.TIMEOUT) {
-                timeoutTask = timer.schedule(this::markStuck, STUCK_THRESHOLD.toMillis(), TimeUnit.MILLISECONDS);
+                var unused = timer.schedule(this::markStuck, STUCK_THRESHOLD.toMillis(), TimeUnit.MILLISECONDS);
             }
             if (connection == null) {
                 return;
@@ -164,7 +205,7 @@ public final class HandlerWatchdog implements AutoCloseable {
                             + "blocked until it returns: rowId={} name={}",
                     STUCK_THRESHOLD.toSeconds(),
                     rowId,
-                    name);
+                    SafeText.of(name));
         }
 
         boolean isStuck() {
@@ -174,15 +215,15 @@ public final class HandlerWatchdog implements AutoCloseable {
         /** Stops watching and returns the abort reason. This run no longer interrupts the thread afterwards. */
         AbortReason finish() {
             activeRuns.remove(this);
-            Future<?> pending = timeoutTask;
-            if (pending != null) {
-                pending.cancel(false);
-            }
+
             synchronized (this) {
                 finished = true;
                 if (stuck) {
                     stuck = false;
-                    LOG.info("A handler that ignored its timeout has returned: rowId={} name={}", rowId, name);
+                    LOG.info(
+                            "A handler that ignored its timeout has returned: rowId={} name={}",
+                            rowId,
+                            SafeText.of(name));
                 }
                 return abortReason;
             }

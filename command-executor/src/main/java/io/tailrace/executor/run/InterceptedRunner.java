@@ -72,7 +72,7 @@ record InterceptedRunner(
 
     private @Nullable RowDecision runInTransaction(KeyBatch batch, RunDetails expected, boolean exists) {
         try (Connection connection = begin()) {
-            RowClaimer.Claimed claimed = claimer.claim(connection, batch.current(), batch.admission());
+            RowClaimer.Claimed claimed = claimer.claim(connection, batch);
             Claim.Verdict verdict = claimed.claim().verdict();
             if (exists && (verdict == Claim.Verdict.GONE || verdict == Claim.Verdict.UNSEEN)) {
                 throw new SQLException(
@@ -91,7 +91,7 @@ record InterceptedRunner(
 
     private @Nullable RowDecision refuse(KeyBatch batch, RunDetails expected, HandlerOutcome refusal) {
         try (Connection connection = borrow()) {
-            RowClaimer.Claimed claimed = claimer.claim(connection, batch.current(), batch.admission());
+            RowClaimer.Claimed claimed = claimer.claim(connection, batch);
             return runIfExpected(connection, batch, expected, claimed, refusal);
         } catch (SQLException error) {
             worker.discard(batch, error);

@@ -1,87 +1,87 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.claim.CommandTable;
+import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
-import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.limit.Admission;
+import io.tailrace.executor.limit.Limits;
 import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
-import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.queue.Flow;
 import io.tailrace.executor.queue.KeyQueue;
 import io.tailrace.executor.queue.RowTask;
-import io.tailrace.executor.reply.ExecutorReply;
+import io.tailrace.executor.run.KeyResults.Report;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive rows of one key and flow that a worker processes on one connection, each in its own transaction.
+ * The rows that a worker processes on one connection, each in its own transaction: consecutive rows of one key and flow, and
+ * then those of the keys whose turns follow.
  *
- * <p>Only the last commit waits for the WAL flush, which covers the earlier ones. No reply is sent and no offset
- * advances before that. So a server crash loses effects and stamp together, and the record is read again. Different
- * keys are not batched, because they would wait for each other. Not thread-safe.
+ * <p>A command commits without waiting for the WAL flush only if the next one is claimed in the same round trip. The last
+ * commit waits, which covers the earlier ones. Before that no reply is sent, no offset advances, no permit is released, and
+ * the {@link FlushGroup} holds the earlier keys. So a server crash loses effects and stamp together, and the row runs again
+ * before any later one of its key. Not thread-safe.
  */
 final class KeyBatch {
 
-    /** Limits the work that a server crash undoes. */
-    private static final int MAX_ROWS = 32;
-
     /** Limits how long other keys wait for the worker. */
-    private static final long MAX_NANOS = Duration.ofMillis(20).toNanos();
+    private static final long MAX_TURN_NANOS = Duration.ofMillis(20).toNanos();
 
     static final Duration MAX_BUSY_BACKOFF = Duration.ofMillis(250);
 
-    private final KeyQueue queue;
     private final WorkerContext context;
+    private final FlushGroup group;
+    private final Admission admission;
     private final boolean isExternal;
+
+    private KeyQueue queue;
+    private long turnStartNanos = System.nanoTime();
+
+    /** The rows of the present key so far. The last is the current one. */
     private final List<RowTask> rows = new ArrayList<>();
-    private final Map<RowTask, Report> unreported = new LinkedHashMap<>();
-    private final long startNanos = System.nanoTime();
-    private int current;
-    private int firstUnreported;
+
+    private KeyResults results = new KeyResults();
     private Duration delay = Duration.ZERO;
-    private @Nullable RowTask unflushed;
-    private Admission admission;
+    private Commits commits = Commits.DURABLE;
+    private @Nullable Next next;
 
-    /**
-     * @param reply null if the router awaits none
-     * @param asOfNanos taken before the transaction ended; empty if the reply cannot become stale
-     * @param isBlocked whether the row was stamped as blocked just now
-     */
-    record Report(@Nullable ExecutorReply reply, OptionalLong asOfNanos, boolean isBlocked) {}
+    /** The claim that was sent with the previous commit, until the worker takes it. */
+    private @Nullable Claim earlyClaim;
 
-    /** @param admission that of the first row */
-    KeyBatch(KeyQueue queue, WorkerContext context, Admission admission) {
+    /** What is known about the commits so far. */
+    private enum Commits {
+        DURABLE,
+        UNFLUSHED,
+        IN_DOUBT
+    }
+
+    private record Next(RowTask task, boolean isOfOtherKey) {}
+
+    /** @param admission that of the first row, which the further rows take over */
+    KeyBatch(KeyQueue queue, WorkerContext context, Admission admission, FlushGroup group) {
         this.admission = admission;
         this.queue = queue;
         this.context = context;
-        Flow flow = queue.head().flow();
-        this.isExternal = context.channel().handlers().isExternal(flow.name());
+        this.group = group;
+        this.isExternal =
+                context.channel().handlers().isExternal(queue.head().flow().name());
         rows.add(queue.head());
-        if (!queue.head().isSuspect()) {
-            // A row that was claimed before starts a batch of its own, and another flow waits for its own turn.
-            queue.following(MAX_ROWS - 1).stream()
-                    .takeWhile(task -> !task.hasAttachment() && task.flow().equals(flow))
-                    .forEach(rows::add);
-        }
     }
 
     RowTask current() {
-        return rows.get(current);
+        return rows.get(rows.size() - 1);
     }
 
     ClaimState state() {
         return ClaimState.of(current());
     }
 
-    /** What the limits allow for the current row. */
+    /** What the limits allow for the rows. */
     Admission admission() {
         return admission;
     }
@@ -111,26 +111,79 @@ final class KeyBatch {
 
     /** The queued rows after the current one. */
     List<RowTask> following(int limit) {
-        List<RowTask> processed = rows.subList(0, current + 1);
-        return queue.following(limit + current).stream()
-                .filter(task -> !processed.contains(task))
+        return queue.following(limit + rows.size()).stream()
+                .filter(task -> !rows.contains(task))
                 .limit(limit)
                 .toList();
     }
 
-    /** Whether another row follows if the current one completes. */
-    boolean hasNext() {
-        return current + 1 < rows.size() && System.nanoTime() - startNanos < MAX_NANOS && queue.canContinue();
+    /**
+     * Chooses the row to claim with the current one's commit. Null if there is none, and that commit must wait for the flush.
+     *
+     * @param sharesTransaction tests whether a row is better left to a shared transaction
+     */
+    @Nullable
+    RowTask chooseNext(Predicate<RowTask> sharesTransaction) {
+        if (current().isSuspect() || !group.hasRoom() || !(admission instanceof Permit permit)) {
+            return null;
+        }
+        RowTask ofKey = queue.firstExcept(rows);
+        if (ofKey != null && !mayContinueKeyWith(ofKey)) {
+            return null;
+        }
+        RowTask task = ofKey != null
+                ? ofKey
+                : queue.worker().reserveNext(other -> mayTakeOver(other) && !sharesTransaction.test(other));
+        if (task != null && !permit.renew()) {
+            queue.worker().cancelReservation();
+            return null;
+        }
+        next = task == null ? null : new Next(task, ofKey == null);
+        return task;
+    }
+
+    /** A row that was claimed before starts a batch of its own, and another flow waits for its own turn. */
+    private boolean mayContinueKeyWith(RowTask task) {
+        return !task.hasAttachment()
+                && task.flow().equals(current().flow())
+                && System.nanoTime() - turnStartNanos < MAX_TURN_NANOS
+                && queue.canContinue();
+    }
+
+    /** The permit must fit both rows, because it is kept until the flush. */
+    private boolean mayTakeOver(RowTask task) {
+        Flow flow = current().flow();
+        Limits limits = context.limits();
+        return !task.hasAttachment()
+                && (task.flow().equals(flow)
+                        || !(limits.isLimited(flow.name())
+                                || limits.isLimited(task.flow().name())));
     }
 
     /** Records a row whose transaction has ended. */
     void finish(RowTask task, Report report) {
-        unreported.put(task, report);
+        results.add(task, report);
     }
 
-    /** Records the commit of the current row's completion or lease. A synchronous one also flushes the earlier commits. */
-    void onCommit(boolean async) {
-        unflushed = async ? current() : null;
+    /** Records that the current row's completion has waited for the flush. The earlier ones were made in the same backend. */
+    void onFlushedCommit() {
+        commits = Commits.DURABLE;
+    }
+
+    /** @param ofNext the claim of the {@linkplain #chooseNext chosen} row; null if it has failed */
+    void onUnflushedCommit(@Nullable Claim ofNext) {
+        commits = Commits.UNFLUSHED;
+        group.countCommit();
+        results.addUnflushed(current().record().row().id());
+        earlyClaim = ofNext;
+    }
+
+    /** Returns the current row's claim once, if it was sent with the previous commit. */
+    @Nullable
+    Claim takeEarlyClaim() {
+        Claim claim = earlyClaim;
+        earlyClaim = null;
+        return claim;
     }
 
     /** Backs off after a run that uses no attempt. */
@@ -166,49 +219,49 @@ final class KeyBatch {
         return delay;
     }
 
-    /** Moves to the next row. Returns false when the batch ends. */
+    /** Moves to the row that was claimed with the last commit. Returns false when the batch ends. */
     boolean advance() {
-        if (unflushed != current() || !queue.canContinue()) {
+        if (earlyClaim == null || next == null || !(next.isOfOtherKey() ? passOn() : queue.canContinue())) {
             return false;
         }
-        releasePermit();
-        current++;
-        admission = context.admit(current());
-        return !(admission instanceof Admission.Wait);
+        rows.add(next.task());
+        return true;
     }
 
-    /** Makes asynchronous commits durable by committing a row lock. The key is not locked, since another worker may have it by now. */
-    void flush(Connection connection, RowTable table) throws SQLException {
-        RowTask task = unflushed;
-        if (task != null) {
-            // Only commands commit asynchronously.
-            if (!((CommandTable) table).lockIfFinished(connection, task.record().row())) {
-                throw new SQLException("PostgreSQL lost a command's commit; it will run again: " + task.record());
-            }
-            connection.commit();
+    private boolean passOn() {
+        KeyQueue following = queue.worker().passOn();
+        if (following == null) {
+            return false;
+        }
+        group.hold(queue, results);
+        queue = following;
+        results = new KeyResults();
+        rows.clear();
+        turnStartNanos = System.nanoTime();
+        return true;
+    }
+
+    /** Makes the commits durable, if the batch has not ended with one that did. */
+    void flush(Connection connection) throws SQLException {
+        if (commits == Commits.UNFLUSHED) {
+            // A claim may be open whose row did not run.
+            connection.rollback();
+            group.flush(connection, results);
+            commits = Commits.DURABLE;
         }
     }
 
     /** Forgets the results that may not be durable. Their rows are claimed again. */
     void discardUnreported() {
-        unreported.clear();
-        current = firstUnreported;
+        commits = Commits.IN_DOUBT;
+        results = new KeyResults();
+        rows.subList(1, rows.size()).clear();
     }
 
-    /** Sends each finished row's reply, or advances its offset. Call this once the commits are durable. */
+    /** Reports the finished rows, and lets the held keys go. Call this after {@link #flush} or {@link #discardUnreported}. */
     void report() {
-        unreported.forEach((task, report) -> {
-            if (report.isBlocked) {
-                context.log().count(task.record().name(), Outcome.BEHIND);
-            }
-            if (report.reply == null) {
-                task.settle();
-            } else {
-                context.replies().send(task, report.reply, report.asOfNanos);
-            }
-        });
-        unreported.keySet().forEach(RowTask::finish);
-        unreported.clear();
-        firstUnreported = current;
+        group.end(commits == Commits.DURABLE);
+        results.report(context);
+        results = new KeyResults();
     }
 }

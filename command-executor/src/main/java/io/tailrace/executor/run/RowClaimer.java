@@ -74,8 +74,11 @@ final class RowClaimer {
         }
     }
 
-    Claimed claim(Connection connection, RowTask task, Admission admission) throws SQLException {
-        Claim claim = lock(connection, task);
+    /** Claims the batch's current row. */
+    Claimed claim(Connection connection, KeyBatch batch) throws SQLException {
+        RowTask task = batch.current();
+        Admission admission = batch.admission();
+        Claim claim = lock(connection, task, batch.takeEarlyClaim());
         logDelay(connection, task, claim.verdict());
         RowDecision withoutRun = switch (claim.verdict()) {
             case BUSY, UNSEEN, EARLY, GONE, SETTLED, REPEAT, DEAD, BEHIND -> REPORT;
@@ -106,7 +109,7 @@ final class RowClaimer {
                 && task.isSuspect()
                 && ClaimState.of(task).provisionalFailure() == null) {
             commitProvisionalFailure(connection, task, claim);
-            return claim(connection, task, admission);
+            return claim(connection, batch);
         }
         return new Claimed(claim, decision);
     }
@@ -130,15 +133,19 @@ final class RowClaimer {
         return new RowDecision.Readmit();
     }
 
-    /** Locks a row. Its provisional failure, if any, is removed in the same transaction. */
-    private Claim lock(Connection connection, RowTask task) throws SQLException {
+    /**
+     * Locks a row. Its provisional failure, if any, is removed in the same transaction.
+     *
+     * @param early the claim that was sent with the previous commit; its row was never tried before
+     */
+    private Claim lock(Connection connection, RowTask task, @Nullable Claim early) throws SQLException {
         ClaimState state = ClaimState.of(task);
         ClaimRequest request = state.atOwnRevision(task.record().row());
         ClaimState.ProvisionalFailure failure = state.provisionalFailure();
         if (failure != null) {
             table.refundAttempt(connection, failure.stamp(), failure.before());
         }
-        Claim claim = table.claim(connection, request);
+        Claim claim = early != null ? early : table.claim(connection, request);
         if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.requireRow())) {
             return claim;
         }

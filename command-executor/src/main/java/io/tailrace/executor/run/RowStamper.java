@@ -6,17 +6,19 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
+import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.connection.ManagedConnection;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.reply.ExecutorReply;
-import io.tailrace.executor.run.KeyBatch.Report;
+import io.tailrace.executor.run.KeyResults.Report;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,8 +49,16 @@ final class RowStamper {
     private final RowTable table;
     private final ExecutorConfig config;
     private final OutcomeLog log;
+    private final Predicate<RowTask> sharesTransaction;
+    private final boolean defersFlush;
 
-    RowStamper(WorkerContext context) {
+    /** @param sharesTransaction tests whether a row is better left to a shared transaction */
+    RowStamper(WorkerContext context, Predicate<RowTask> sharesTransaction) {
+        this.sharesTransaction = sharesTransaction;
+        // Any other interceptor may act on a completion as if it were final.
+        this.defersFlush = context.channel().table().allowsAsyncCommit()
+                && context.channel().handlers().handlers().runInterceptors().stream()
+                        .allMatch(RunInterceptor::allowsSharedTransaction);
         this.context = context;
         this.table = context.channel().table();
         this.config = context.channel().config();
@@ -57,20 +68,20 @@ final class RowStamper {
     /** Commits the completion with the handler's writes. False if the claim is lost; the caller must then roll back. */
     boolean complete(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler run)
             throws SQLException {
-        boolean external = run.handler() instanceof ExternalHandler;
-        boolean async = table.allowsAsyncCommit() && !external && !run.probe() && batch.hasNext();
         boolean committed;
-        if (external) {
-            committed = completeAndScrub(connection, claim);
+        if (run.handler() instanceof ExternalHandler) {
+            committed = table.complete(connection, claim) && scrubAndCommit(connection, batch, claim);
         } else if (context.scrubber().needsScrub(claim.request(), claim.name())
                 || ManagedConnection.isManaged(connection)) {
-            // A transaction manager must see the commit, so COMMIT cannot be sent with the stamp.
-            committed = table.releaseSavepoint(connection) && completeAndScrub(connection, claim);
+            // A transaction manager must see the commit, and its callbacks take that for durable.
+            committed = table.releaseAndComplete(connection, claim) && scrubAndCommit(connection, batch, claim);
         } else {
-            committed = table.completeAndCommit(connection, claim, async);
+            RowTask next = defersFlush && !run.probe() ? batch.chooseNext(sharesTransaction) : null;
+            committed = next == null
+                    ? completeAndFlush(connection, batch, claim)
+                    : completeAndClaim(connection, batch, claim, next);
         }
         if (committed) {
-            batch.onCommit(async);
             log.completed(claim);
             context.pauses().onResult(claim, run.probe(), true);
             done(batch, claim);
@@ -78,13 +89,29 @@ final class RowStamper {
         return committed;
     }
 
-    private boolean completeAndScrub(Connection connection, Claim claim) throws SQLException {
-        if (!table.complete(connection, claim)) {
-            return false;
-        }
+    private boolean scrubAndCommit(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
         context.scrubber().scrub(connection, claim);
         connection.commit();
+        batch.onFlushedCommit();
         return true;
+    }
+
+    private boolean completeAndFlush(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+        boolean committed = table.completeAndCommit(connection, claim);
+        if (committed) {
+            batch.onFlushedCommit();
+        }
+        return committed;
+    }
+
+    private boolean completeAndClaim(Connection connection, KeyBatch batch, Claim claim, RowTask next)
+            throws SQLException {
+        CommandTable.Chained chained = ((CommandTable) table)
+                .completeAndClaim(connection, claim, next.record().row());
+        if (chained.isCommitted()) {
+            batch.onUnflushedCommit(chained.next());
+        }
+        return chained.isCommitted();
     }
 
     /** Carries out any decision that neither runs the handler nor has the row claimed again. */

@@ -43,6 +43,7 @@ public final class RowWorker {
     private final RowStamper stamper;
     private final ExternalRunner external;
     private final RunChain chain;
+    private final HandlerWatchdog watchdog;
 
     /** There are more external workers than connections, and they must not take those of the transactional ones. */
     private final Semaphore externalConnections;
@@ -53,26 +54,28 @@ public final class RowWorker {
         this.invoker = new HandlerInvoker(channel, watchdog, context.metrics()::recordDuration);
         this.chain = new RunChain(channel);
         this.claimer = new RowClaimer(context);
-        this.stamper = new RowStamper(context);
+        this.watchdog = watchdog;
         this.shared = new SharedTransactionRunner(context, invoker);
+        this.stamper = new RowStamper(context, shared::wants);
         this.external = new ExternalRunner(context, invoker, stamper);
         this.externalConnections = new Semaphore(workers.externalConnections(), true);
     }
 
-    /** Returns the delay before the queue runs again. */
+    /** Returns the delay before the queue runs again, or the last one to which the worker has passed on. */
     public Duration run(KeyQueue queue) {
         Admission admission = context.admit(queue.head());
         if (admission instanceof Permit permit) {
             try {
-                return shared.run(queue, permit) ? Duration.ZERO : runBatch(new KeyBatch(queue, context, permit));
+                return shared.run(queue, permit) ? Duration.ZERO : runBatch(queue, permit);
             } finally {
                 permit.release();
             }
         }
-        return admission instanceof Admission.Wait ? Duration.ZERO : runBatch(new KeyBatch(queue, context, admission));
+        return admission instanceof Admission.Wait ? Duration.ZERO : runBatch(queue, admission);
     }
 
-    private Duration runBatch(KeyBatch batch) {
+    private Duration runBatch(KeyQueue queue, Admission admission) {
+        KeyBatch batch = new KeyBatch(queue, context, admission, new FlushGroup(context, watchdog));
         Optional<Transactions> manager = channel.handlers().handlers().transactions();
         if (manager.isPresent() && !chain.isEmpty() && !batch.isExternal()) {
             new InterceptedRunner(context, manager.get(), chain, claimer, this).run(batch);
@@ -111,13 +114,13 @@ public final class RowWorker {
                     backOff(batch, error);
                 }
             }
+            batch.flush(connection);
         } finally {
             // An external handler has yet to run. Other rows must not keep their permit while a reply waits for Kafka.
             if (!batch.isExternal()) {
                 batch.releasePermit();
             }
         }
-        batch.flush(connection, channel.table());
     }
 
     private void process(Connection connection, KeyBatch batch) throws SQLException {
@@ -130,7 +133,7 @@ public final class RowWorker {
 
     /** Returns the claim if a transactional handler is to run, and otherwise carries out the decision. */
     Optional<RowClaimer.Claimed> claimToRun(Connection connection, KeyBatch batch) throws SQLException {
-        RowClaimer.Claimed claimed = claimer.claim(connection, batch.current(), batch.admission());
+        RowClaimer.Claimed claimed = claimer.claim(connection, batch);
         Claim claim = claimed.claim();
         if (claimed.decision() instanceof RowDecision.Readmit) {
             connection.rollback();

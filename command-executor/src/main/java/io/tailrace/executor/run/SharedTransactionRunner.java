@@ -1,6 +1,8 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.SharedClaim;
 import io.tailrace.executor.handler.CommandHandler;
@@ -8,7 +10,6 @@ import io.tailrace.executor.handler.CommandInterceptor;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.limit.Permit;
-import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.KeyQueue;
 import io.tailrace.executor.queue.RowTask;
 import java.sql.Connection;
@@ -74,8 +75,7 @@ final class SharedTransactionRunner {
 
     /** Finishes tasks of this and other queues. Returns false if there is nothing to share, and the head must run alone. */
     boolean run(KeyQueue queue, Permit permit) {
-        List<RowTask> tasks =
-                enabled && isEligible(queue.head()) ? queue.collect(limit(), this::isEligible) : List.of();
+        List<RowTask> tasks = isEligible(queue.head()) ? queue.collect(limit(), this::isEligible) : List.of();
         if (tasks.size() < 2) {
             return false;
         }
@@ -85,7 +85,7 @@ final class SharedTransactionRunner {
         try (Connection connection = context.pool().getConnection()) {
             SharedClaim claims = new SharedClaim(
                     connection,
-                    context.channel().table(),
+                    (CommandTable) context.channel().table(),
                     tasks.stream().map(task -> task.record().row()).toList());
             committed = runHandlers(connection, claims, tasks, ran, permit) && claims.completeAndCommit();
         } catch (SQLException e) {
@@ -118,7 +118,7 @@ final class SharedTransactionRunner {
             task.runAlone();
             Optional<Claim> taken = skippedKeys.contains(key)
                     ? Optional.empty()
-                    : claims.take(task.record().row(), task.record().name());
+                    : claims.take(task.record().row(), task.flow().name());
             if (taken.isEmpty()) {
                 Optional.ofNullable(key).ifPresent(skippedKeys::add);
                 continue;
@@ -153,18 +153,24 @@ final class SharedTransactionRunner {
         task.finish();
     }
 
-    private boolean isEligible(RowTask task) {
-        DueRecord record = task.record();
-        if (!task.mayShareTransaction() || record.isFromLane() || record.row().rejected()) {
+    /** Whether the row's handler would share a transaction with it. Does not unpack the record. */
+    boolean wants(RowTask task) {
+        if (!enabled || !task.mayShareTransaction() || task.isFromLane()) {
             return false;
         }
-        String name = record.name();
-        CommandHandler handler = handlers.handlers().find(name).orElse(null);
-        return handler != null
-                && handler.sharesTransaction()
-                && !(handler instanceof ExternalHandler)
+        CommandHandler handler = handlers.handlers().find(task.flow().name()).orElse(null);
+        return handler != null && handler.sharesTransaction() && !(handler instanceof ExternalHandler);
+    }
+
+    private boolean isEligible(RowTask task) {
+        if (!wants(task)) {
+            return false;
+        }
+        ClaimRequest row = task.record().row();
+        String name = task.flow().name();
+        return !row.rejected()
                 && context.pauses().isKnownToRun(name)
-                && !context.scrubber().needsScrub(record.row(), name);
+                && !context.scrubber().needsScrub(row, name);
     }
 
     private synchronized int limit() {

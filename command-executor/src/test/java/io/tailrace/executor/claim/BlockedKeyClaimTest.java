@@ -88,7 +88,7 @@ class BlockedKeyClaimTest {
             connection.rollback();
             Claim again = commands.claim(connection, request(dead, KEY, 5, 2));
             assertThat(again.verdict()).isEqualTo(Verdict.RUN);
-            assertThat(commands.completeAndCommit(connection, again, false)).isTrue();
+            assertThat(commands.completeAndCommit(connection, again)).isTrue();
             assertThat(claim(connection, next, KEY, 6).verdict()).isEqualTo(Verdict.RUN);
         }
     }
@@ -149,7 +149,7 @@ class BlockedKeyClaimTest {
                     .as("the replay was rolled back")
                     .isTrue();
             Claim again = inbox.claim(connection, event(dead, KEY, 5, 1, true));
-            assertThat(inbox.completeAndCommit(connection, again, false)).isTrue();
+            assertThat(inbox.completeAndCommit(connection, again)).isTrue();
             assertThat(inbox.stopsKey(connection, event(dead, KEY, 5, 1, false)))
                     .isFalse();
             assertThat(inbox.claim(connection, event(next, KEY, 6, 0, false)).verdict())

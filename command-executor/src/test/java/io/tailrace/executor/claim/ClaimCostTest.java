@@ -64,7 +64,7 @@ class ClaimCostTest {
             List<ClaimRequest> two = lastRequests(connection, 2);
             long before = multiXacts(connection);
             Claim first = table.claim(connection, two.get(0));
-            assertThat(table.completeAndCommit(connection, first, false)).isTrue();
+            assertThat(table.completeAndCommit(connection, first)).isTrue();
             Claim second = table.claim(connection, two.get(1));
             table.rollbackToSavepoint(connection);
             assertThat(table.stamp(

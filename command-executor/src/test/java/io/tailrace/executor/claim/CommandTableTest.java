@@ -195,7 +195,7 @@ class CommandTableTest {
             Claim old = table.claim(connection, request(id, null, 1, 0));
             connection.rollback();
             execute(connection, "CREATE TABLE written_by_the_handler ()");
-            assertThat(table.completeAndCommit(connection, old, false)).isFalse();
+            assertThat(table.completeAndCommit(connection, old)).isFalse();
             connection.rollback();
             assertThat(exists(other, "written_by_the_handler")).isFalse();
 
@@ -208,7 +208,7 @@ class CommandTableTest {
 
             Claim again = table.claim(connection, request(id, null, 1, 0));
             execute(connection, "CREATE TABLE written_by_the_handler ()");
-            assertThat(table.completeAndCommit(connection, again, false)).isTrue();
+            assertThat(table.completeAndCommit(connection, again)).isTrue();
             // No explicit commit: it was sent with the completion.
             assertThat(claim(other, id, null, 1, 0)).isEqualTo(Verdict.SETTLED);
             assertThat(exists(other, "written_by_the_handler")).isTrue();
@@ -224,7 +224,9 @@ class CommandTableTest {
         try (Connection connection = ClaimDatabase.open(stack);
                 Connection other = ClaimDatabase.open(stack)) {
             Claim claim = table.claim(connection, request(id, null, 1, 0));
-            assertThat(table.completeAndCommit(connection, claim, true)).isTrue();
+            assertThat(table.completeAndClaim(connection, claim, request(insert(stack, null), null, 2, 0))
+                            .isCommitted())
+                    .isTrue();
             assertThat(queryText(connection, "SHOW synchronous_commit")).isEqualTo("on");
             String written = queryText(connection, "SELECT pg_current_wal_insert_lsn()");
             connection.rollback();
@@ -257,7 +259,7 @@ class CommandTableTest {
             connection.commit();
             Claim claim = table.claim(connection, request(id, null, 1, 0));
             execute(connection, "INSERT INTO checked DEFAULT VALUES");
-            assertThatThrownBy(() -> table.completeAndCommit(connection, claim, false))
+            assertThatThrownBy(() -> table.completeAndCommit(connection, claim))
                     .isInstanceOfSatisfying(
                             SQLException.class,
                             error -> assertThat(error.getSQLState()).isEqualTo("23505"));
@@ -332,12 +334,13 @@ class CommandTableTest {
     void releasingSavepointFailsForLostClaim(Stack stack) throws Exception {
         UUID id = insert(stack, null);
         try (Connection connection = ClaimDatabase.open(stack)) {
-            assertThat(claim(connection, id, null, 1, 0)).isEqualTo(Verdict.RUN);
-            assertThat(table.releaseSavepoint(connection)).isTrue();
+            Claim kept = table.claim(connection, request(id, null, 1, 0));
+            assertThat(table.releaseAndComplete(connection, kept)).isTrue();
             connection.rollback();
-            assertThat(claim(connection, id, null, 1, 0)).isEqualTo(Verdict.RUN);
+            Claim lost = table.claim(connection, request(id, null, 1, 0));
+            assertThat(lost.verdict()).isEqualTo(Verdict.RUN);
             connection.rollback();
-            assertThat(table.releaseSavepoint(connection)).isFalse();
+            assertThat(table.releaseAndComplete(connection, lost)).isFalse();
         }
     }
 

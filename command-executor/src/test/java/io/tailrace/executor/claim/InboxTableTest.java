@@ -68,7 +68,7 @@ class InboxTableTest {
             Claim again = table.claim(connection, request(id, "k", 1, 0, false));
             assertThat(again.verdict()).isEqualTo(Verdict.RUN);
             assertThat(again.requireRow().payload()).isEqualTo(Bytes.utf8("{}"));
-            assertThat(table.completeAndCommit(connection, again, false)).isTrue();
+            assertThat(table.completeAndCommit(connection, again)).isTrue();
             connection.rollback();
             assertThat(claim(connection, id, "k", 1, 0)).isEqualTo(Verdict.SETTLED);
             assertThat(claim(connection, id, "k", 1, 5)).isEqualTo(Verdict.SETTLED);
@@ -76,7 +76,7 @@ class InboxTableTest {
             assertThat(table.complete(connection, again))
                     .as("the claim was another transaction's")
                     .isFalse();
-            assertThat(table.completeAndCommit(connection, again, false)).isFalse();
+            assertThat(table.completeAndCommit(connection, again)).isFalse();
         }
     }
 

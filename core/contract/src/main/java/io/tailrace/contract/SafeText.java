@@ -33,7 +33,17 @@ public final class SafeText {
 
     /** Sanitizes a message into a single line, without truncating it. */
     public static String singleLine(String text) {
-        return CONTROL_SEQUENCE.matcher(text).replaceAll(" ");
+        return isPrintableAscii(text) ? text : CONTROL_SEQUENCE.matcher(text).replaceAll(" ");
+    }
+
+    /** Spares the usual text the regular expression, because each run of a handler puts several into the logging context. */
+    private static boolean isPrintableAscii(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Sanitizes a stack trace or document, keeping line feeds and tabs. */

@@ -54,6 +54,20 @@ public final class Sql {
         return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
     }
 
+    /** The first row of a later statement in {@code sql}, after skipping the results of those before it. */
+    public static <T> Optional<T> firstAfter(
+            int skipped, Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
+            throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            execute(statement, parameters);
+            for (int i = 0; i < skipped; i++) {
+                statement.getMoreResults();
+            }
+            ResultSet rows = statement.getResultSet();
+            return rows.next() ? Optional.of(mapper.map(rows)) : Optional.empty();
+        }
+    }
+
     /** The rows by their first column. */
     public static <K, T> Map<K, T> map(
             Connection connection, String sql, Class<K> key, RowMapper<T> mapper, @Nullable Object... parameters)

@@ -235,7 +235,7 @@ final class SimulatedExecutor {
         char outcome = row.nextOutcome();
         if (outcome == '.') {
             world.dedupModel().onRun(row);
-            if (!table.completeAndCommit(connection, claim, false)) {
+            if (!table.completeAndCommit(connection, claim)) {
                 throw new IllegalStateException(
                         "the claim of " + row + " was lost although there is no other executor");
             }
