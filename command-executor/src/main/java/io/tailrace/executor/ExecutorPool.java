@@ -54,7 +54,7 @@ final class ExecutorPool {
     @SuppressWarnings("serial")
     private static DataSource withKeepalives(Sessions sessions) {
         return new PGSimpleDataSource() {
-            @Override
+            @java.lang.Override
             public Connection getConnection(@Nullable String user, @Nullable String password) throws SQLException {
                 Connection connection = sessions.open();
                 try {

@@ -62,6 +62,9 @@ public final class ExecutorConsumer implements AutoCloseable {
     /** Bounds how much the next owner rereads after a crash. */
     private static final Duration COMMIT_INTERVAL = Duration.ofMillis(200);
 
+    /** After this time without rows, the partitions and the health are reviewed only this often. Polling goes on as before. */
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
+
     /** For blocking Kafka calls, including the final commit and leaving the group. */
     static final Duration KAFKA_CALL_TIMEOUT = Duration.ofSeconds(2);
 
@@ -93,6 +96,8 @@ public final class ExecutorConsumer implements AutoCloseable {
     private final Queue<CommitRequest> initialOffsets = new ConcurrentLinkedQueue<>();
 
     private long nextCommit = System.nanoTime();
+    private long lastBusyNanos = System.nanoTime();
+    private long lastReviewNanos = System.nanoTime();
     private final Duration heartbeatTimeout;
     private double heartbeats;
     private long lastContactNanos = System.nanoTime();
@@ -263,6 +268,9 @@ public final class ExecutorConsumer implements AutoCloseable {
         }
         commitRequestedOffsets(consumer);
         partitions.activate();
+        if (mayRest(records)) {
+            return;
+        }
         for (TopicPartition partition : records.partitions()) {
             intake.enqueue(
                     partitions.get(partition),
@@ -279,6 +287,18 @@ public final class ExecutorConsumer implements AutoCloseable {
             updateHealthAndMetrics(consumer, partitions);
             nextCommit = System.nanoTime() + COMMIT_INTERVAL.toNanos();
         }
+    }
+
+    private boolean mayRest(ConsumerRecords<byte[], byte[]> records) {
+        long now = System.nanoTime();
+        if (!records.isEmpty() || !state.health().isReady()) {
+            lastBusyNanos = now;
+        }
+        if (now - lastBusyNanos > IDLE_INTERVAL.toNanos() && now - lastReviewNanos < IDLE_INTERVAL.toNanos()) {
+            return true;
+        }
+        lastReviewNanos = now;
+        return false;
     }
 
     private void commitRequestedOffsets(KafkaConsumer<byte[], byte[]> consumer) {
@@ -336,6 +356,9 @@ public final class ExecutorConsumer implements AutoCloseable {
             }
         }
         metrics.setQueued(unsettled);
+        if (unsettled > 0 || !paused.isEmpty() || !toPause.isEmpty()) {
+            lastBusyNanos = System.nanoTime();
+        }
         consumer.pause(toPause);
         consumer.resume(toResume);
     }

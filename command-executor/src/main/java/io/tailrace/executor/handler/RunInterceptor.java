@@ -23,7 +23,8 @@ public interface RunInterceptor {
 
     /**
      * Whether this interceptor is correct in a {@linkplain CommandHandler#sharesTransaction shared transaction}. There it
-     * wraps only the handler's call, whose success may still be rolled back.
+     * wraps only the handler's call, whose success may still be rolled back. If it is, commands may also share a WAL flush,
+     * and a database crash can undo one after it was reported here as completed.
      */
     default boolean allowsSharedTransaction() {
         return false;
