@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -73,6 +76,40 @@ class KeyedWorkerPoolTest {
             assertThat(seen).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(Optional.empty());
         } finally {
             TENANT.remove();
+        }
+    }
+
+    @Test
+    void heldKeyGetsNoTurnUntilItIsLetGo() throws Exception {
+        BlockingQueue<Long> turns = new LinkedBlockingQueue<>();
+        CompletableFuture<KeyQueue> held = new CompletableFuture<>();
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false)) {
+            PartitionAssignment partition = SimulatedWorkers.partition(0);
+            queues.submit(partition, List.of(row(partition, 1), row(partition, 2), row(partition, 3)));
+            queues.start(
+                    first -> {
+                        KeyQueue queue = first;
+                        if (held.complete(first)) {
+                            // Neither a refused nor a cancelled reservation changes the order.
+                            first.worker().reserveNext(task -> task.record().offset() == 3);
+                            first.worker().cancelReservation();
+                            first.worker().reserveNext(any -> true);
+                            first.worker().cancelReservation();
+                            first.worker().reserveNext(any -> true);
+                            queue = Objects.requireNonNull(first.worker().passOn());
+                        }
+                        turns.add(queue.head().record().offset());
+                        queue.head().finish();
+                        return Duration.ZERO;
+                    },
+                    dropped -> {});
+            assertThat(List.of(turns.take(), turns.take())).containsExactly(2L, 3L);
+            queues.submit(partition, List.of(row(partition, 4)));
+            assertThat(turns.take()).isEqualTo(4);
+
+            held.get().letGo();
+
+            assertThat(turns.take()).as("its row is unfinished").isEqualTo(1);
         }
     }
 
