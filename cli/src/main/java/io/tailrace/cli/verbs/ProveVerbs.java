@@ -182,7 +182,8 @@ public final class ProveVerbs extends Verb.Group {
                 "An executor gets SIGKILL before a claim; in a handler; between stamping a failure and writing its retry "
                         + "record; between completing a dispatched row and replying; between the reply and the offset commit; and "
                         + "at random moments. One executor is also suspended beyond its lease, and the server terminates all "
-                        + "executor sessions. The first kill hits a shared transaction.",
+                        + "executor sessions. The first kill hits a shared transaction. Once in 8 kills, the database also "
+                        + "crashes between a commit and its flush, and an executor is killed there.",
                 "Twenty schedules run throughout. Each of their occurrences must take effect once.",
                 "Other commands run under limits, and must never exceed them.",
                 "killsByPoint counts the kills at each step, and early the effects before run_at. Lateness is only reported.",

@@ -60,9 +60,11 @@ public final class ScriptedHandler implements CommandHandler {
     private final Clock clock;
     private final String jdbcUrl;
     private final boolean sharing;
+    private final UnflushedCommits unflushed;
 
     ScriptedHandler(ExecutorChildSettings settings, ParentChannel parent, Clock clock, boolean sharing) {
         this.sharing = sharing;
+        this.unflushed = new UnflushedCommits(parent);
         this.settings = settings;
         this.parent = parent;
         this.clock = clock;
@@ -100,7 +102,9 @@ public final class ScriptedHandler implements CommandHandler {
         if (settings.separateConnection() && result instanceof Result.Success && !tryInsertEffectSeparately(command)) {
             result = connectionUnavailable();
         }
-        if (!sharing) {
+        if (UnflushedCommits.concerns(command)) {
+            unflushed.observe(command);
+        } else if (!sharing) {
             Wait.millis(ThreadLocalRandom.current().nextInt(MAX_WORK_MS));
             parent.onStep(KillPointInterceptor.ExecutorStep.IN_HANDLER);
         } else if (continuesTransaction(command.connection())) {

@@ -42,6 +42,7 @@ public final class CommandsProof {
     private static final long OUTAGE_MS = ExecutorChildSettings.RETRY_BUDGET.toMillis() * 3 / 2;
 
     private static final int ROWS_PER_OUTAGE = 150;
+    private static final int KILLS_PER_FLUSH_FAULT = 8;
     private static final int MEASURED_COMMANDS = 400;
     private static final long MEASURED_DELAY_MS = 1_500;
     private static final long MEASURED_INTERVAL_MS = 5;
@@ -106,6 +107,10 @@ public final class CommandsProof {
             kills.add(point);
             testbed.log("%d of %d kills, the last one at %s".formatted(i, settings.kills(), EnumCounts.key(point)));
             countSplits();
+            if (i % KILLS_PER_FLUSH_FAULT == 2) {
+                faults.injectBeforeFlush();
+                testbed.log("Crashed the database and killed an executor, each before a flush");
+            }
             if (i == (settings.kills() + 1) / 2) {
                 injectOutages();
                 if (!longOutage.isZero()) {
@@ -146,6 +151,11 @@ public final class CommandsProof {
                 new CommandsChecker.Coverage(
                         rolledBack.get(), waitedForBroker, waitedForDatabase, splits, replays.unfinished()));
         addSharedCoverage(verdict, faults);
+        verdict.expectNonZero(
+                "crashesBeforeFlush",
+                faults.faultsBeforeFlush(),
+                "Nothing crashed between a commit and its flush, so shared flushes are untested.");
+        verdict.put("commitsUndone", faults.commitsUndone());
         schedules.addChecks(verdict);
         limits.addChecks(verdict, faults);
         verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());

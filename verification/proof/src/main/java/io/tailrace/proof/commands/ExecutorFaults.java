@@ -1,6 +1,7 @@
 package io.tailrace.proof.commands;
 
 import io.tailrace.contract.Health;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.KillPointDeck;
 import io.tailrace.proof.KillSettings;
@@ -8,12 +9,15 @@ import io.tailrace.proof.ProofProcess;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.ExecutorChildSettings;
 import io.tailrace.proof.child.ExecutorMain;
+import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.child.KillPointInterceptor;
 import io.tailrace.proof.child.LimitedHandlers;
 import io.tailrace.proof.child.ParentChannel;
 import io.tailrace.proof.child.ScriptedHandler;
+import io.tailrace.proof.child.UnflushedCommits;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,6 +48,10 @@ final class ExecutorFaults {
     private static final List<String> NAMES = List.of("executor-a", "executor-b");
     private static final int ROWS_PER_FAULT = 250;
     private static final int TRICKLE_ROWS = 40;
+    private static final Duration FEED_INTERVAL = Duration.ofMillis(200);
+
+    /** Far more than the workers, because keys share a flush only while others wait for a worker. */
+    private static final int QUICK_KEYS = 150;
 
     /** Behind a backlog of this size rows trickle slowly. They must not stop, or a kill point may never be reached. */
     private static final int BUSY_BACKLOG = 400;
@@ -77,9 +85,12 @@ final class ExecutorFaults {
 
     private final List<String> limitedRunsOfKilled = new ArrayList<>();
     private final List<LimitsChecker.Cut> cuts = new ArrayList<>();
+    private final RowInserter quickInserts = new RowInserter(RowInserter.PROOF_WRITER + 2);
 
     private int faultsInSharedTransactions;
     private int freezesThatLostPermits;
+    private int faultsBeforeFlush;
+    private int commitsUndoneOfKilled;
 
     /** Starts both executors and waits until they run. */
     ExecutorFaults(Testbed testbed, WriterPool writers, KillSettings settings) throws SQLException {
@@ -120,6 +131,55 @@ final class ExecutorFaults {
         }
         requireRunning();
         return point;
+    }
+
+    /** Crashes the database, and then kills an executor, each between a commit and its flush. */
+    void injectBeforeFlush() throws SQLException {
+        ProofProcess crasher = executors.get(random.nextInt(2));
+        crasher.blockAt(
+                KillPointInterceptor.ExecutorStep.DATABASE_CRASH_BEFORE_FLUSH, 1, FEED_INTERVAL, this::addQuickBacklog);
+        testbed.postgres.stopImmediate();
+        testbed.postgres.start();
+        crasher.send(ParentChannel.GO);
+
+        int victim = random.nextInt(2);
+        executors
+                .get(victim)
+                .blockAt(KillPointInterceptor.ExecutorStep.BEFORE_FLUSH, 1, FEED_INTERVAL, this::addQuickBacklog);
+        restart(victim);
+        requireRunning();
+        faultsBeforeFlush++;
+    }
+
+    /** The crash may come during the insert, which then adds all its rows or none. */
+    private void addQuickBacklog() {
+        try (Connection connection = testbed.sql.connect()) {
+            String pending = "SELECT 1 FROM %s AND starts_with(ordering_key, '%s') LIMIT 1"
+                    .formatted(RowInserter.PENDING_COMMANDS, UnflushedCommits.KEY_PREFIX);
+            if (SqlRunner.list(connection, pending, row -> true).isEmpty()) {
+                connection.setAutoCommit(false);
+                for (int i = 0; i < 2 * QUICK_KEYS; i++) {
+                    quickInserts.insertCommand(
+                            connection, UnflushedCommits.KEY_PREFIX + i % QUICK_KEYS, 0, HandlerScript.WELL);
+                }
+                connection.commit();
+            }
+        } catch (SQLException crashed) {
+            testbed.log("No backlog was added: " + crashed.getMessage());
+        }
+    }
+
+    int faultsBeforeFlush() {
+        return faultsBeforeFlush;
+    }
+
+    /** How many of those database crashes are known to have undone a commit. */
+    int commitsUndone() {
+        return commitsUndoneOfKilled
+                + executors.stream()
+                        .mapToInt(executor ->
+                                executor.reports(UnflushedCommits.UNDONE).size())
+                        .sum();
     }
 
     /** The attempts, by command id, that faults may rightly have cost: handler timeouts, and crashes of a suspected command. */
@@ -212,7 +272,7 @@ final class ExecutorFaults {
     }
 
     private void block(ProofProcess victim, KillPointInterceptor.ExecutorStep step) throws SQLException {
-        victim.blockAt(step, 1 + random.nextInt(3), Duration.ofMillis(200), this::trickle);
+        victim.blockAt(step, 1 + random.nextInt(3), FEED_INTERVAL, this::trickle);
     }
 
     private void trickle() throws SQLException {
@@ -224,6 +284,8 @@ final class ExecutorFaults {
 
     private void restart(int victim) {
         executors.get(victim).kill();
+        commitsUndoneOfKilled +=
+                executors.get(victim).reports(UnflushedCommits.UNDONE).size();
         timedOut.addAll(executors.get(victim).reports(ScriptedHandler.SLOW_RUN));
         limitedRunsOfKilled.addAll(executors.get(victim).reports(LimitedHandlers.REPORT));
         executors.set(victim, start(NAMES.get(victim)));
