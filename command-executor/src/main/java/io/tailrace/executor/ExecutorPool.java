@@ -9,14 +9,8 @@ import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.queue.WorkerCounts;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
-import io.tailrace.postgres.Sql;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
-import org.postgresql.PGConnection;
-import org.postgresql.ds.PGSimpleDataSource;
 
 /** Configures the executor's JDBC connection pool: the workers' connections, plus a few for background tasks. They open on demand. */
 final class ExecutorPool {
@@ -26,6 +20,7 @@ final class ExecutorPool {
 
     private static final Duration SOCKET_TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
+    /** Each claim sets these values too. That costs the server six system calls, unless its session already has them. */
     private static final String KEEPALIVES =
             "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3";
 
@@ -37,8 +32,9 @@ final class ExecutorPool {
         HikariConfig pool = new HikariConfig();
         pool.setPoolName("tailrace-executor-" + source.name());
         // Detects an unreachable server. By then the transaction limit has ended the transaction on the server.
-        pool.setDataSource(withKeepalives(Sessions.of(source, SessionPurpose.WORKER)
-                .socketTimeout(transactionLimit.plus(SOCKET_TIMEOUT_MARGIN))));
+        pool.setDataSource(Sessions.of(source, SessionPurpose.WORKER)
+                .socketTimeout(transactionLimit.plus(SOCKET_TIMEOUT_MARGIN))
+                .dataSource(KEEPALIVES));
         pool.setMaximumPoolSize(
                 WorkerCounts.of(config.executor().workers(), false).connections() + 4);
         pool.setMinimumIdle(1);
@@ -48,27 +44,6 @@ final class ExecutorPool {
         pool.setInitializationFailTimeout(-1);
         pool.setExceptionOverride(new EvictionPolicy());
         return new HikariDataSource(pool);
-    }
-
-    /** Each claim sets these values too. That costs the server six system calls, unless its session already has them. */
-    @SuppressWarnings("serial")
-    private static DataSource withKeepalives(Sessions sessions) {
-        return new PGSimpleDataSource() {
-            @java.lang.Override
-            public Connection getConnection(@Nullable String user, @Nullable String password) throws SQLException {
-                Connection connection = sessions.open();
-                try {
-                    // Behind a pooler they would stay in a session that other clients use.
-                    if (connection instanceof PGConnection) {
-                        Sql.run(connection, KEEPALIVES);
-                    }
-                    return connection;
-                } catch (SQLException e) {
-                    connection.close();
-                    throw e;
-                }
-            }
-        };
     }
 
     /**

@@ -15,7 +15,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -46,7 +48,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
     private final Scheduler scheduler;
-    private final ExecutorService threads = Executors.newCachedThreadPool(Worker.threads());
+    private final ExecutorService threads = Executors.newCachedThreadPool(workerThreads());
     private final ScheduledThreadPoolExecutor timer = Daemons.timer("tailrace-executor-timer", 1);
     private final Duration isolationTimeout;
 
@@ -69,6 +71,17 @@ public final class KeyedWorkerPool implements AutoCloseable {
     KeyedWorkerPool(WorkerCounts workers, Predicate<String> isExternal, Duration isolationTimeout) {
         this.scheduler = new Scheduler(workers, isExternal);
         this.isolationTimeout = isolationTimeout;
+    }
+
+    /** One worker may start another, which must not inherit what a handler has left on its thread, such as a tenant. */
+    private static ThreadFactory workerThreads() {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        AtomicInteger count = new AtomicInteger();
+        return task -> {
+            Thread thread = Daemons.threadWithoutLocals("tailrace-executor-worker-" + count.incrementAndGet(), task);
+            thread.setContextClassLoader(loader);
+            return thread;
+        };
     }
 
     /**

@@ -1,11 +1,8 @@
 package io.tailrace.executor.queue;
 
-import io.tailrace.contract.Daemons;
 import io.tailrace.executor.queue.ReadyKeys.Reservation;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
 import java.util.Objects;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -28,17 +25,6 @@ public final class Worker {
         this.scheduler = scheduler;
         this.turn = turn;
         turn.queue().worker = this;
-    }
-
-    /** One worker may start another, which must not inherit what a handler has left on its thread, such as a tenant. */
-    static ThreadFactory threads() {
-        ClassLoader loader = Thread.currentThread().getContextClassLoader();
-        AtomicInteger count = new AtomicInteger();
-        return task -> {
-            Thread thread = Daemons.threadWithoutLocals("tailrace-executor-worker-" + count.incrementAndGet(), task);
-            thread.setContextClassLoader(loader);
-            return thread;
-        };
     }
 
     Turn turn() {

@@ -206,12 +206,26 @@ public final class Sessions {
     }
 
     /** For a connection pool, which then needs no credentials of its own. */
-    @SuppressWarnings("serial")
     public DataSource dataSource() {
+        return dataSource("");
+    }
+
+    /** @param settings further SET statements for each session; left out behind a pooler, whose sessions other clients use too */
+    @SuppressWarnings("serial")
+    public DataSource dataSource(String settings) {
         return new PGSimpleDataSource() {
             @Override
             public Connection getConnection(@Nullable String user, @Nullable String password) throws SQLException {
-                return open();
+                Connection connection = open();
+                try {
+                    if (!settings.isEmpty() && PooledSession.of(connection).isEmpty()) {
+                        SessionSettings.run(connection, settings);
+                    }
+                    return connection;
+                } catch (SQLException e) {
+                    connection.close();
+                    throw e;
+                }
             }
         };
     }

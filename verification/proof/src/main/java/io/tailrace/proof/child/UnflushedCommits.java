@@ -1,10 +1,9 @@
 package io.tailrace.proof.child;
 
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.proof.child.KillPointInterceptor.ExecutorStep;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.UUID;
