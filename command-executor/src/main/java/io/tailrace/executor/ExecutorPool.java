@@ -20,6 +20,10 @@ final class ExecutorPool {
 
     private static final Duration SOCKET_TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
+    /** Each claim sets these values too. That costs the server six system calls, unless its session already has them. */
+    private static final String KEEPALIVES =
+            "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3";
+
     private ExecutorPool() {}
 
     /** Succeeds even while the database is down. */
@@ -30,7 +34,7 @@ final class ExecutorPool {
         // Detects an unreachable server. By then the transaction limit has ended the transaction on the server.
         pool.setDataSource(Sessions.of(source, SessionPurpose.WORKER)
                 .socketTimeout(transactionLimit.plus(SOCKET_TIMEOUT_MARGIN))
-                .dataSource());
+                .dataSource(KEEPALIVES));
         pool.setMaximumPoolSize(
                 WorkerCounts.of(config.executor().workers(), false).connections() + 4);
         pool.setMinimumIdle(1);

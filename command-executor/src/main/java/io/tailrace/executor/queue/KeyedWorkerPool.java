@@ -263,6 +263,20 @@ public final class KeyedWorkerPool implements AutoCloseable {
         return tasks;
     }
 
+    /** See {@link KeyQueue#letGo}. */
+    void letGo(KeyQueue held) {
+        synchronized (this) {
+            if (release(held)) {
+                scheduler.add(held);
+                dispatch();
+            }
+            if (isActive(held.assignment())) {
+                return;
+            }
+        }
+        notifyDropped(held.tasksWithAttachment().toList());
+    }
+
     /** Gives a thread to each key that can start. */
     private void dispatch() {
         Turn turn = nextTurn();
@@ -293,6 +307,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     private void work(Turn first) {
         Turn turn = first;
         while (turn != null) {
+            Worker worker = new Worker(this, scheduler, turn);
             Duration wait = ERROR_BACKOFF;
             try {
                 wait = Objects.requireNonNull(processor).apply(turn.queue());
@@ -300,13 +315,14 @@ public final class KeyedWorkerPool implements AutoCloseable {
                 LOG.error(
                         "Unexpected error in a worker; retrying the row in {} ms: {}",
                         ERROR_BACKOFF.toMillis(),
-                        turn.head().record(),
+                        worker.turn().head().record(),
                         e);
             }
             if (Thread.interrupted()) {
                 LOG.trace("Ignoring a late interrupt for a handler that has returned");
             }
-            turn = returnQueue(turn, wait);
+            worker.cancelReservation();
+            turn = returnQueue(worker.turn(), wait);
         }
     }
 
@@ -352,7 +368,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     /** Returns whether the queue has rows left to run. */
-    private boolean release(KeyQueue queue) {
+    boolean release(KeyQueue queue) {
         queue.release();
         if (queue.isEmpty()) {
             queues.remove(queue.id, queue);
