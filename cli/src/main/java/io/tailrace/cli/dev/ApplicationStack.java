@@ -101,7 +101,6 @@ public final class ApplicationStack {
 
     private static EmbeddedBroker.Builder broker(TailraceConfig config) {
         return EmbeddedBroker.builder()
-                .quickTransactions()
                 // Kafka's default, on which the application's own listeners and producers may rely.
                 .setting("auto.create.topics.enable", "true")
                 .setting("num.partitions", Integer.toString(config.topics().partitions()));

@@ -45,7 +45,7 @@ public final class LocalServers implements AutoCloseable {
             Function<EmbeddedPostgres, TailraceConfig> config,
             GracefulShutdown shutdown) {
         AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
-        EmbeddedStack stack = EmbeddedStack.start(postgres, broker.stopOnExit(false), started -> {
+        EmbeddedStack stack = EmbeddedStack.start(postgres, broker.quickTransactions().stopOnExit(false), started -> {
             // PostgreSQL is a separate process and would outlive the JVM.
             shutdown.onStopTimeout(started::stopImmediate);
             try {

@@ -25,7 +25,6 @@ public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) im
                 EmbeddedBroker.builder()
                         .dataDirectory(directory.resolve("kafka"))
                         .port(brokerPort)
-                        .quickTransactions()
                         .stopOnExit(stopOnExit));
     }
 
