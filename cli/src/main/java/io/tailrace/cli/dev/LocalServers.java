@@ -45,16 +45,17 @@ public final class LocalServers implements AutoCloseable {
             Function<EmbeddedPostgres, TailraceConfig> config,
             GracefulShutdown shutdown) {
         AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
-        EmbeddedStack stack = EmbeddedStack.start(postgres, broker.quickTransactions().stopOnExit(false), started -> {
-            // PostgreSQL is a separate process and would outlive the JVM.
-            shutdown.onStopTimeout(started::stopImmediate);
-            try {
-                DevConfig.prepareDatabase(started, config.apply(started));
-            } catch (SQLException | RuntimeException e) {
-                failure.set(e);
-            }
-            LibraryLoading.tryAll();
-        });
+        EmbeddedStack stack =
+                EmbeddedStack.start(postgres, broker.quickTransactions().stopOnExit(false), started -> {
+                    // PostgreSQL is a separate process and would outlive the JVM.
+                    shutdown.onStopTimeout(started::stopImmediate);
+                    try {
+                        DevConfig.prepareDatabase(started, config.apply(started));
+                    } catch (SQLException | RuntimeException e) {
+                        failure.set(e);
+                    }
+                    LibraryLoading.tryAll();
+                });
         return new LocalServers(stack, failure.get());
     }
 
