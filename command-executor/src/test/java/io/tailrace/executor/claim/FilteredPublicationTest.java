@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.Sql;
+import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
@@ -20,6 +21,7 @@ class FilteredPublicationTest {
 
     @Test
     void checkRepairsTheIdentityOrNamesThePublication(Stack stack) throws Exception {
+        ClaimDatabase.migrate(stack, Scope.ALL);
         try (Connection connection = ClaimDatabase.open(stack)) {
             stack.execute("CREATE PUBLICATION other FOR TABLE tailrace.internal_command WHERE (tenant_id = 'a')");
             assertThatThrownBy(() -> stack.execute(STAMP)).hasMessageContaining("replica identity");
