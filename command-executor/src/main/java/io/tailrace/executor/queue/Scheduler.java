@@ -118,6 +118,7 @@ final class Scheduler {
     Turn passOn(Turn turn, Reservation reserved, long now) {
         // In this order, or a line of both keys would forget the time that it has used.
         Turn next = transactional.start(reserved, now);
+        isolation.onStarted(next);
         transactional.finish(turn, true, now);
         return next;
     }
