@@ -107,9 +107,11 @@ public final class CommandsProof {
             kills.add(point);
             testbed.log("%d of %d kills, the last one at %s".formatted(i, settings.kills(), EnumCounts.key(point)));
             countSplits();
-            if (i % KILLS_PER_FLUSH_FAULT == 2) {
+            // A control run commits each effect on a connection of its own, which flushes every earlier commit.
+            if (!settings.isControl() && i % KILLS_PER_FLUSH_FAULT == 2) {
                 faults.injectBeforeFlush();
-                testbed.log("Crashed the database and killed an executor, each before a flush");
+                testbed.log("Killed an executor and crashed the database, each before a flush");
+                supervise();
             }
             if (i == (settings.kills() + 1) / 2) {
                 injectOutages();
@@ -151,11 +153,6 @@ public final class CommandsProof {
                 new CommandsChecker.Coverage(
                         rolledBack.get(), waitedForBroker, waitedForDatabase, splits, replays.unfinished()));
         addSharedCoverage(verdict, faults);
-        verdict.expectNonZero(
-                "crashesBeforeFlush",
-                faults.faultsBeforeFlush(),
-                "Nothing crashed between a commit and its flush, so shared flushes are untested.");
-        verdict.put("commitsUndone", faults.commitsUndone());
         schedules.addChecks(verdict);
         limits.addChecks(verdict, faults);
         verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());
@@ -175,6 +172,11 @@ public final class CommandsProof {
         verdict.expectNonZero(
                 "sharedTransactions", sizes.size(), "No shared transaction committed, so sharing is untested.");
         verdict.put("effectsInSharedTransactions", sizes.stream().reduce(0L, Long::sum));
+        verdict.expectNonZero(
+                "crashesBeforeFlush",
+                faults.faultsBeforeFlush(),
+                "Nothing crashed between a commit and its flush, so shared flushes are untested.");
+        verdict.put("commitsUndone", faults.commitsUndone());
     }
 
     /** Crashes the broker, then the database. Neither outage may cost a command an attempt. */

@@ -49,6 +49,7 @@ final class ExecutorFaults {
     private static final int ROWS_PER_FAULT = 250;
     private static final int TRICKLE_ROWS = 40;
     private static final Duration FEED_INTERVAL = Duration.ofMillis(200);
+    private static final String NOW_MICROS = "SELECT (extract(epoch FROM now()) * 1000000)::bigint";
 
     /** Far more than the workers, because keys share a flush only while others wait for a worker. */
     private static final int QUICK_KEYS = 150;
@@ -133,21 +134,27 @@ final class ExecutorFaults {
         return point;
     }
 
-    /** Crashes the database, and then kills an executor, each between a commit and its flush. */
+    /**
+     * Kills an executor, and then crashes the database, each between a commit and its flush. The crash comes last, because
+     * the engine may need a restart after it.
+     */
     void injectBeforeFlush() throws SQLException {
-        ProofProcess crasher = executors.get(random.nextInt(2));
-        crasher.blockAt(
-                KillPointInterceptor.ExecutorStep.DATABASE_CRASH_BEFORE_FLUSH, 1, FEED_INTERVAL, this::addQuickBacklog);
-        testbed.postgres.stopImmediate();
-        testbed.postgres.start();
-        crasher.send(ParentChannel.GO);
-
         int victim = random.nextInt(2);
         executors
                 .get(victim)
                 .blockAt(KillPointInterceptor.ExecutorStep.BEFORE_FLUSH, 1, FEED_INTERVAL, this::addQuickBacklog);
         restart(victim);
         requireRunning();
+
+        long from = testbed.sql.number(NOW_MICROS);
+        ProofProcess crasher = executors.get(random.nextInt(2));
+        crasher.blockAt(
+                KillPointInterceptor.ExecutorStep.DATABASE_CRASH_BEFORE_FLUSH, 1, FEED_INTERVAL, this::addQuickBacklog);
+        testbed.postgres.stopImmediate();
+        testbed.postgres.start();
+        // The database is back so soon that a limited run may outlast its executor's session.
+        cuts.add(new LimitsChecker.Cut(from, testbed.sql.number(NOW_MICROS)));
+        crasher.send(ParentChannel.GO);
         faultsBeforeFlush++;
     }
 
@@ -263,11 +270,10 @@ final class ExecutorFaults {
 
     private void endSessions(ProofProcess victim) throws SQLException {
         block(victim, KillPointInterceptor.ExecutorStep.IN_HANDLER);
-        String now = "SELECT (extract(epoch FROM now()) * 1000000)::bigint";
-        long from = testbed.sql.number(now);
+        long from = testbed.sql.number(NOW_MICROS);
         testbed.sql.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
                 + " WHERE application_name IN ('tailrace-executor', 'tailrace limits')");
-        cuts.add(new LimitsChecker.Cut(from, testbed.sql.number(now)));
+        cuts.add(new LimitsChecker.Cut(from, testbed.sql.number(NOW_MICROS)));
         victim.send(ParentChannel.GO);
     }
 
