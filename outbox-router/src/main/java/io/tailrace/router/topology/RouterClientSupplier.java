@@ -29,6 +29,9 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidPidMappingException;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.streams.KafkaClientSupplier;
@@ -128,6 +131,8 @@ public record RouterClientSupplier(
         private final KeyPartitions partitions;
         private final OffsetJournal journal;
         private final boolean isTransactional;
+
+        /** The first one, because it may have caused the others. */
         private volatile @Nullable Exception sendFailure;
 
         RouterProducer(
@@ -163,13 +168,24 @@ public record RouterClientSupplier(
                 journal.write(this, offsets);
                 // Not together with the offsets: the broker delays the second of two concurrent extensions.
                 super.flush();
+                requireNotFenced();
                 super.sendOffsetsToTransaction(offsets, group);
             });
-            // Kafka Streams looked for failures before the flush. Checked last, because the call above tells it best
-            // whether this thread was fenced.
+            // Kafka Streams looked for failures before the flush. The producer may not know of one yet, because it ends
+            // a flush before it marks the transaction as failed.
             Exception failure = sendFailure;
             if (failure != null) {
                 throw new KafkaException("a record of the router's transaction was not written", failure);
+            }
+        }
+
+        /** Kafka Streams rejoins its group after these errors, but only if they are not wrapped. */
+        private void requireNotFenced() {
+            Exception failure = sendFailure;
+            if (failure instanceof ProducerFencedException
+                    || failure instanceof InvalidProducerEpochException
+                    || failure instanceof InvalidPidMappingException) {
+                throw (KafkaException) failure;
             }
         }
 
@@ -195,7 +211,9 @@ public record RouterClientSupplier(
         public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
             return super.send(partitions.assign(VerbatimRecords.unwrap(record), this), (metadata, error) -> {
                 if (error != null) {
-                    sendFailure = error;
+                    if (sendFailure == null) {
+                        sendFailure = error;
+                    }
                     tracker.onSendFailure(record, error);
                     // In a transaction, Kafka's producer itself refuses to commit after a failed send.
                     if (!isTransactional) {
