@@ -20,12 +20,22 @@ public final class ProcessorLoad {
         long now = System.nanoTime();
         if (now - sampledNanos >= SAMPLE_INTERVAL_NANOS) {
             sampledNanos = now;
-            double sample = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
-                    ? system.getCpuLoad()
-                    : 0;
+            double sample = sample();
             // An unknown load is negative or NaN.
             load = sample > 0 ? Math.min(sample, 1) : 0;
         }
         return load;
+    }
+
+    private static double sample() {
+        try {
+            return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                    ? system.getCpuLoad()
+                    : 0;
+        } catch (RuntimeException | LinkageError | InternalError unknown) {
+            // A runtime may lack the module jdk.management, or fail on the control groups of its container. The caller
+            // has just committed, and must go on.
+            return 0;
+        }
     }
 }
