@@ -172,6 +172,11 @@ public final class StockDebeziumMain implements ChangeConsumer<RecordChangeEvent
                 "max.queue.size.in.bytes")) {
             settings.remove(override);
         }
+        // Storing offsets less often than after each batch would add duplicates to the control run.
+        settings.setProperty("offset.flush.interval.ms", "0");
+        // Without the engine's wait on the socket, its interval would be a busy loop.
+        settings.setProperty(
+                "poll.interval.ms", Long.toString(config.engine().pollInterval().toMillis()));
         // Debezium's search connects twice, and the server may take a moment to release the slot.
         settings.setProperty("slot.max.retries", "25");
         settings.setProperty("slot.retry.delay.ms", "200");
