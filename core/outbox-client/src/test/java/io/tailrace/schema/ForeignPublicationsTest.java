@@ -57,7 +57,7 @@ class ForeignPublicationsTest {
         assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
 
         for (String table :
-                new String[] {"internal_command (id)", "delivery (event_id)", "delivery WHERE (turn > 0)"}) {
+                new String[] {"internal_command (status)", "delivery (event_id)", "delivery WHERE (turn > 0)"}) {
             stack.execute("CREATE PUBLICATION other FOR TABLE tailrace." + table);
             assertThatThrownBy(() -> deleteFromEveryTable(stack)).hasMessageContaining("replica identity");
             assertThat(SchemaTestDatabase.differences(stack))
