@@ -35,7 +35,7 @@ class SharedFlushTest {
             1,
             ExecutorTestConfigs.FAST_RETRY,
             Map.of(),
-            Duration.ofMinutes(5),
+            Duration.ofMinutes(4),
             ExecutorConfig.MissingHandler.DEAD,
             Duration.ofSeconds(5));
 
