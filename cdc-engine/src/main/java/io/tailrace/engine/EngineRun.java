@@ -299,7 +299,8 @@ final class EngineRun {
                         min(STATUS_INTERVAL, walSenderTimeout.dividedBy(3)).toMillis()));
         progress.onRunStart();
         // A configured poll interval replaces the publisher's pauses.
-        WalStream.ChangeSink sink = config.engine().pacesCommits() ? batchPublisher : batchPublisher::accept;
+        WalStream.ChangeSink withoutPauses = changes -> batchPublisher.accept(changes);
+        WalStream.ChangeSink sink = config.engine().pacesCommits() ? batchPublisher : withoutPauses;
         WalStream walStream = new WalStream(batchPublisher::committed, facts.tables(), settings, sink);
         stream = walStream;
         var unused = walStream.ended().thenAccept(cause -> ended.complete(FailureMessages.describe(cause)));
