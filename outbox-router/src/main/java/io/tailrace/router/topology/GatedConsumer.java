@@ -39,6 +39,12 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
     /** How long a thread that only waits for records stays out of Kafka Streams' loop, which visits every task. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
 
+    /**
+     * Kafka Streams commits some work by its own clock, such as offsets that only passed transaction markers. This many
+     * polls of the usual length outlast its interval.
+     */
+    private static final int POLLS_UNTIL_IDLE = 8;
+
     private final BooleanSupplier isStopping;
     private final BooleanSupplier isGatePaused;
     private final Runnable beforeJoining;
@@ -52,6 +58,9 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
 
     /** Whether a rebalance has reached this consumer during the current poll. */
     private boolean hasRebalanced;
+
+    /** The polls since the last records, markers or rebalance, up to {@link #POLLS_UNTIL_IDLE}. */
+    private int quietPolls;
 
     /**
      * @param beforeJoining runs before the consumer joins its group; may block or throw
@@ -154,8 +163,10 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
             super.resume(toResume);
         }
         wasGatePaused = gatePaused;
+        quietPolls = hasRebalanced ? 0 : Math.min(quietPolls + 1, POLLS_UNTIL_IDLE);
         hasRebalanced = false;
-        Duration extended = !timeout.isZero() && awaitsOnlyRecords() ? IDLE_TIMEOUT : timeout;
+        boolean isIdle = quietPolls == POLLS_UNTIL_IDLE && !timeout.isZero() && awaitsOnlyRecords();
+        Duration extended = isIdle ? IDLE_TIMEOUT : timeout;
         try {
             return departure.poll(() -> commits.poll(extended, limit -> pollInSteps(limit, timeout)));
         } catch (InvalidOffsetException e) {
@@ -173,11 +184,12 @@ final class GatedConsumer extends KafkaClients.ByteConsumer {
         Duration remaining = limit;
         while (true) {
             ConsumerRecords<byte[], byte[]> records = super.poll(remaining.compareTo(step) < 0 ? remaining : step);
+            if (!records.isEmpty() || !records.nextOffsets().isEmpty()) {
+                quietPolls = 0;
+                return records;
+            }
             remaining = deadline.remaining();
-            if (!records.isEmpty()
-                    || !records.nextOffsets().isEmpty()
-                    || remaining.toMillis() == 0
-                    || !awaitsOnlyRecords()) {
+            if (remaining.toMillis() == 0 || !awaitsOnlyRecords()) {
                 return records;
             }
         }

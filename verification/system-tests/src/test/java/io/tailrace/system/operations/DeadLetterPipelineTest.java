@@ -364,7 +364,9 @@ class DeadLetterPipelineTest {
         try (Admin admin = stack.admin()) {
             Map<TopicPartition, OffsetSpec> all = new HashMap<>();
             Set<String> topics = stack.topics();
+            // Engine and router record their progress by themselves, the router also after it has only passed markers.
             topics.remove(pipeline.topics().positions());
+            topics.removeIf(topic -> topic.endsWith(".router-offsets"));
             for (var topic : admin.describeTopics(topics).allTopicNames().get().values()) {
                 topic.partitions()
                         .forEach(p -> all.put(new TopicPartition(topic.name(), p.partition()), OffsetSpec.latest()));
