@@ -128,12 +128,15 @@ test('a form whose token has expired changes nothing', async ({page}) => {
 });
 
 test('every page can be read without JavaScript', async ({browse}) => {
-  const page = await browse('night-shift', {javaScriptEnabled: false});
+  const profile = (await browse('night-shift', {javaScriptEnabled: false})).context();
   for (const [name, address, text] of await everyPage()) {
+    // A page that still lacks data reloads itself, which would abort the next navigation of its tab.
+    const page = await profile.newPage();
     await page.goto(address);
     await expect(page.getByRole('main'), name).toContainText(text);
     await expect(commandLine(page), name).toContainText('tailrace ');
     await expect(button(page, 'Pause refresh'), name).toBeHidden();
+    await page.close();
   }
 });
 
