@@ -19,12 +19,18 @@ final class WaitableSocket extends Socket {
 
     private static final int NONE = -1;
 
+    /** The timeout of the read with which the driver asks whether a message has arrived. */
+    private static final int PROBE_MILLIS = 1;
+
     /** Neither Debezium nor the driver tells which socket a connection uses. */
     private static final ThreadLocal<WaitableSocket> LAST_READ = new ThreadLocal<>();
 
     private final Object readLock = new Object();
     private volatile int readAhead = NONE;
     private @Nullable InputStream input;
+
+    /** Whether a thread uses {@link #awaitInput}, so that the driver's probe need not wait. Guarded by the read lock. */
+    private boolean isAwaited;
 
     /** The socket from which the current thread last tried to read. */
     static Optional<WaitableSocket> lastRead() {
@@ -38,6 +44,7 @@ final class WaitableSocket extends Socket {
      */
     boolean awaitInput(Duration timeout) throws IOException {
         synchronized (readLock) {
+            isAwaited = true;
             if (readAhead != NONE) {
                 return true;
             }
@@ -66,6 +73,16 @@ final class WaitableSocket extends Socket {
         return input;
     }
 
+    /** Ends the driver's probe. That happens after nearly every transaction, so it has no stack trace. */
+    private static final class NoInput extends SocketTimeoutException {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        public synchronized Throwable fillInStackTrace() {
+            return this;
+        }
+    }
+
     private final class Input extends InputStream {
 
         private final InputStream network;
@@ -85,6 +102,9 @@ final class WaitableSocket extends Socket {
             LAST_READ.set(WaitableSocket.this);
             synchronized (readLock) {
                 if (readAhead == NONE || length == 0) {
+                    if (isAwaited && length > 0 && getSoTimeout() == PROBE_MILLIS && network.available() == 0) {
+                        throw new NoInput();
+                    }
                     return network.read(target, offset, length);
                 }
                 target[offset] = (byte) readAhead;

@@ -21,7 +21,7 @@ public record WalChange(
     /** Approximate size of a change without its values. */
     private static final int OVERHEAD_BYTES = 200;
 
-    /** Creates a row change. The values are strings, numbers and byte arrays. */
+    /** Creates a row change. The values are strings, numbers, instants and byte arrays. */
     public static WalChange row(WalLocation location, ColumnLayout columns, @Nullable Object[] values) {
         int bytes = OVERHEAD_BYTES;
         for (Object value : values) {

@@ -108,7 +108,7 @@ final class WalInterceptor {
             }
             return instant.equals(PostgresValueConverter.NEGATIVE_INFINITY_OFFSET_DATE_TIME)
                     ? PostgresValueConverter.NEGATIVE_INFINITY_TIMESTAMP_PG_STRING
-                    : instant.toString();
+                    : instant.toInstant();
         }
         return value;
     }

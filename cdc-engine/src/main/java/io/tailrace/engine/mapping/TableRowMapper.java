@@ -9,6 +9,7 @@ import io.tailrace.engine.debezium.ColumnLayout;
 import io.tailrace.engine.source.MovedTables;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Objects;
 import java.util.Optional;
@@ -102,7 +103,7 @@ final class TableRowMapper {
         add(headers, HeaderName.XID, xid);
         add(headers, HeaderName.PAYLOAD, value == null ? NULL : INLINE);
         if (isCommand) {
-            addNotBefore(get(row, "run_at"), headers, validation);
+            addNotBefore(valueOf(row, "run_at"), headers, validation);
         }
         validation.writeHeaders(headers);
         String topic = isCommand ? settings.rawCommands() : settings.rawEvents();
@@ -124,20 +125,33 @@ final class TableRowMapper {
         return json != null ? json : binary;
     }
 
-    private static void addNotBefore(@Nullable Bytes runAt, Headers.Builder headers, RowValidation validation) {
-        String text = runAt == null ? "-infinity" : runAt.utf8();
+    private static void addNotBefore(@Nullable Object runAt, Headers.Builder headers, RowValidation validation) {
         try {
-            // Rounded up, because a command is never run early.
-            long millis = switch (text) {
-                case "infinity" -> Long.MAX_VALUE;
-                case "-infinity" -> 0;
-                default ->
-                    OffsetDateTime.parse(text).toInstant().plusNanos(999_999).toEpochMilli();
-            };
+            long millis = runAt instanceof Instant instant
+                    ? roundedUp(instant)
+                    : parseMillis(Objects.toString(runAt, "-infinity"));
             add(headers, HeaderName.NOT_BEFORE, Bytes.utf8(Long.toString(Math.max(0, millis))));
         } catch (DateTimeException e) {
-            validation.addError("run_at '" + text + "' is not a valid timestamp");
+            validation.addError("run_at '" + runAt + "' is not a valid timestamp");
         }
+    }
+
+    private static long parseMillis(String runAt) {
+        return switch (runAt) {
+            case "infinity" -> Long.MAX_VALUE;
+            case "-infinity" -> 0;
+            default -> roundedUp(OffsetDateTime.parse(runAt).toInstant());
+        };
+    }
+
+    /** A command is never run early. */
+    private static long roundedUp(Instant runAt) {
+        return runAt.plusNanos(999_999).toEpochMilli();
+    }
+
+    private @Nullable Object valueOf(@Nullable Object[] row, String column) {
+        int index = columns.indexOf(column);
+        return index < 0 ? null : row[index];
     }
 
     private static void add(Headers.Builder headers, HeaderName name, @Nullable Bytes value) {
@@ -148,8 +162,7 @@ final class TableRowMapper {
 
     @Nullable
     Bytes get(@Nullable Object[] row, String column) {
-        int index = columns.indexOf(column);
-        Object value = index < 0 ? null : row[index];
+        Object value = valueOf(row, column);
         if (value == null) {
             return null;
         }

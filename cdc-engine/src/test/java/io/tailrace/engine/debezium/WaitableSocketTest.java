@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,21 @@ class WaitableSocketTest {
         client.setSoTimeout(12_345);
         assertThat(client.awaitInput(Duration.ofMillis(1))).isFalse();
         assertThat(client.getSoTimeout()).isEqualTo(12_345);
+    }
+
+    @Test
+    void probeOfTheDriverEndsCheaplyAndLosesNothing() throws IOException {
+        assertThat(client.awaitInput(Duration.ofMillis(1))).isFalse();
+        client.setSoTimeout(1);
+
+        assertThatThrownBy(() -> client.getInputStream().read())
+                .isInstanceOfSatisfying(
+                        SocketTimeoutException.class,
+                        silence -> assertThat(silence.getStackTrace()).isEmpty());
+
+        server.getOutputStream().write(new byte[] {1, 2});
+        assertThat(client.awaitInput(FOREVER)).isTrue();
+        assertThat(client.getInputStream().readNBytes(2)).containsExactly(1, 2);
     }
 
     @Test
