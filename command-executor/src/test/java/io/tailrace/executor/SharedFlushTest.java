@@ -119,6 +119,36 @@ class SharedFlushTest {
         }
     }
 
+    @Test
+    void keyWhoseNextRowMustWaitSharesTheFlushAndKeepsItsOrder(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack, ONE_PATIENT_WORKER)) {
+            stack.execute(RECORD_UNFLUSHED);
+            for (int i = 0; i < KEYS; i++) {
+                ids.add(shop.sendDue("pack", "key-" + i));
+                ids.add(shop.sendDue("ship", "key-" + i));
+                ids.add(shop.sendDue("ship", "other-" + i));
+            }
+            EffectHandlers.AfterEffect whenQueued = command -> {
+                queued.await();
+                return Result.success();
+            };
+
+            runBacklog(
+                    shop,
+                    Handlers.builder()
+                            .add(EffectHandlers.handler("pack", whenQueued))
+                            .add(EffectHandlers.handler("ship", whenQueued)));
+
+            assertAllRanOnce(shop);
+            assertThat(shop.count("""
+                    SELECT count(*) FROM unflushed JOIN tailrace.internal_command USING (id)
+                     WHERE command_name = 'pack'""")).isPositive();
+            assertThat(shop.count("""
+                    SELECT count(*) FROM tailrace.internal_command pack JOIN tailrace.internal_command ship USING (ordering_key)
+                     WHERE pack.command_name = 'pack' AND pack.completed_at < ship.completed_at""")).isEqualTo(KEYS);
+        }
+    }
+
     private interface Hook {
         void onUnflushed(UUID id) throws SQLException;
     }
@@ -126,7 +156,6 @@ class SharedFlushTest {
     /** Lets one worker run a backlog with one command for each key. They come from lanes, so each has a reply. */
     private void drain(ExecutorFixture shop, Handlers.Builder handlers, Hook hook) throws SQLException {
         shop.stack.execute(RECORD_UNFLUSHED);
-        SimpleMeterRegistry registry = new SimpleMeterRegistry();
         try (Connection connection = shop.stack.connect()) {
             for (int i = 0; i < KEYS; i++) {
                 ids.add(ExecutorFixture.insert(connection, "ship", "key-" + i));
@@ -144,8 +173,14 @@ class SharedFlushTest {
             }
             return Result.success();
         }));
+        runBacklog(shop, handlers);
+    }
+
+    /** Starts the executor, and opens the latch for its handlers when it has read all commands. */
+    private void runBacklog(ExecutorFixture shop, Handlers.Builder handlers) throws SQLException {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
         shop.executor(shop.config, registry, handlers.build());
-        shop.awaitUntil(() -> registry.get("tailrace.executor.queued").gauge().value() == KEYS);
+        shop.awaitUntil(() -> registry.get("tailrace.executor.queued").gauge().value() == ids.size());
         queued.countDown();
     }
 

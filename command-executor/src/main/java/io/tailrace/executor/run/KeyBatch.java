@@ -128,17 +128,17 @@ final class KeyBatch {
             return null;
         }
         RowTask ofKey = queue.firstExcept(rows);
-        if (ofKey != null && !mayContinueKeyWith(ofKey)) {
-            return null;
-        }
-        RowTask task = ofKey != null
+        boolean continuesKey = ofKey != null && mayContinueKeyWith(ofKey);
+        RowTask task = continuesKey
                 ? ofKey
-                : queue.worker().reserveNext(other -> mayTakeOver(other) && !sharesTransaction.test(other));
+                : queue.worker()
+                        .reserveNext(other ->
+                                mayTakeOver(other) && mayGoBefore(other, ofKey) && !sharesTransaction.test(other));
         if (task != null && !permit.renew()) {
             queue.worker().cancelReservation();
             return null;
         }
-        next = task == null ? null : new Next(task, ofKey == null);
+        next = task == null ? null : new Next(task, !continuesKey);
         return task;
     }
 
@@ -148,6 +148,14 @@ final class KeyBatch {
                 && task.flow().equals(current().flow())
                 && System.nanoTime() - turnStartNanos < MAX_TURN_NANOS
                 && queue.canContinue();
+    }
+
+    /**
+     * A key that still has a row is held until the flush. That row would wait behind the keys of its own flow anyway, but
+     * must not lose its flow's share to another.
+     */
+    private static boolean mayGoBefore(RowTask other, @Nullable RowTask ofKey) {
+        return ofKey == null || (!ofKey.isFromLane() && ofKey.flow().equals(other.flow()));
     }
 
     /** The permit must fit both rows, because it is kept until the flush. */
