@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class TailracePipeline implements ContenderPipeline {
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofMillis(250);
 
     private final Path stores = Directories.createTemporary("tailrace-benchmark-stores-");
     private final List<Part> parts = new ArrayList<>();
@@ -48,6 +49,7 @@ public final class TailracePipeline implements ContenderPipeline {
     private @Nullable LongSupplier captured;
 
     private volatile boolean halted;
+    private long nextHealthCheckNanos = System.nanoTime();
 
     public TailracePipeline(
             ServerAddresses servers, BenchmarkDatabase database, String outboxMode, Map<String, String> settings) {
@@ -144,12 +146,20 @@ public final class TailracePipeline implements ContenderPipeline {
     /** A temporary outage does not fail the run. It adds to the measured time. */
     @Override
     public long delivered() {
+        // The meter asks every 2 ms, and the peers have no such check to pay for.
+        if (System.nanoTime() - nextHealthCheckNanos >= 0) {
+            nextHealthCheckNanos = System.nanoTime() + HEALTH_CHECK_INTERVAL.toNanos();
+            requireRunning();
+        }
+        return delivered.getAsLong();
+    }
+
+    private void requireRunning() {
         for (Part part : parts) {
             if (halted || part.health().state() == Health.State.FAILED) {
                 throw new IllegalStateException("benchmark aborted: the " + part.name() + " is " + part.health());
             }
         }
-        return delivered.getAsLong();
     }
 
     @Override
