@@ -55,6 +55,7 @@ class SharedFlushTest {
     /** The first command that a later handler finds committed without a flush. That handler waits. */
     private final CompletableFuture<UUID> unflushed = new CompletableFuture<>();
 
+    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     private final List<UUID> ids = new ArrayList<>();
 
     @BeforeEach
@@ -123,21 +124,26 @@ class SharedFlushTest {
     void keyWhoseNextRowMustWaitSharesTheFlushAndKeepsItsOrder(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, ONE_PATIENT_WORKER)) {
             stack.execute(RECORD_UNFLUSHED);
+            // A name of its own holds the worker, because the scheduler charges that time to the name.
+            CountDownLatch held = new CountDownLatch(1);
+            ids.add(shop.sendDue("hold", "hold"));
+            Handlers.Builder handlers = Handlers.builder()
+                    .add(EffectHandlers.succeeding("pack"))
+                    .add(EffectHandlers.succeeding("ship"))
+                    .add(EffectHandlers.handler("hold", command -> {
+                        held.countDown();
+                        queued.await();
+                        return Result.success();
+                    }));
+            shop.executor(shop.config, registry, handlers.build());
+            assertThat(held.await(2, TimeUnit.MINUTES)).isTrue();
             for (int i = 0; i < KEYS; i++) {
                 ids.add(shop.sendDue("pack", "key-" + i));
                 ids.add(shop.sendDue("ship", "key-" + i));
                 ids.add(shop.sendDue("ship", "other-" + i));
             }
-            EffectHandlers.AfterEffect whenQueued = command -> {
-                queued.await();
-                return Result.success();
-            };
 
-            runBacklog(
-                    shop,
-                    Handlers.builder()
-                            .add(EffectHandlers.handler("pack", whenQueued))
-                            .add(EffectHandlers.handler("ship", whenQueued)));
+            startWhenAllAreQueued(shop);
 
             assertAllRanOnce(shop);
             assertThat(shop.count("""
@@ -173,13 +179,11 @@ class SharedFlushTest {
             }
             return Result.success();
         }));
-        runBacklog(shop, handlers);
+        shop.executor(shop.config, registry, handlers.build());
+        startWhenAllAreQueued(shop);
     }
 
-    /** Starts the executor, and opens the latch for its handlers when it has read all commands. */
-    private void runBacklog(ExecutorFixture shop, Handlers.Builder handlers) throws SQLException {
-        SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        shop.executor(shop.config, registry, handlers.build());
+    private void startWhenAllAreQueued(ExecutorFixture shop) throws SQLException {
         shop.awaitUntil(() -> registry.get("tailrace.executor.queued").gauge().value() == ids.size());
         queued.countDown();
     }

@@ -50,6 +50,9 @@ final class KeyBatch {
     private Commits commits = Commits.DURABLE;
     private @Nullable Next next;
 
+    /** The flow of the rows that held keys still have; null if they have none. */
+    private @Nullable Flow heldFlow;
+
     /** The claim that was sent with the previous commit, until the worker takes it. */
     private @Nullable Claim earlyClaim;
 
@@ -129,11 +132,17 @@ final class KeyBatch {
         }
         RowTask ofKey = queue.firstExcept(rows);
         boolean continuesKey = ofKey != null && mayContinueKeyWith(ofKey);
+        if (ofKey != null && !continuesKey) {
+            if (ofKey.isFromLane() || !keepsShare(ofKey)) {
+                return null;
+            }
+            heldFlow = ofKey.flow();
+        }
         RowTask task = continuesKey
                 ? ofKey
                 : queue.worker()
-                        .reserveNext(other ->
-                                mayTakeOver(other) && mayGoBefore(other, ofKey) && !sharesTransaction.test(other));
+                        .reserveNext(
+                                other -> mayTakeOver(other) && keepsShare(other) && !sharesTransaction.test(other));
         if (task != null && !permit.renew()) {
             queue.worker().cancelReservation();
             return null;
@@ -154,8 +163,8 @@ final class KeyBatch {
      * A key that still has a row is held until the flush. That row would wait behind the keys of its own flow anyway, but
      * must not lose its flow's share to another.
      */
-    private static boolean mayGoBefore(RowTask other, @Nullable RowTask ofKey) {
-        return ofKey == null || (!ofKey.isFromLane() && ofKey.flow().equals(other.flow()));
+    private boolean keepsShare(RowTask task) {
+        return heldFlow == null || heldFlow.equals(task.flow());
     }
 
     /** The permit must fit both rows, because it is kept until the flush. */
