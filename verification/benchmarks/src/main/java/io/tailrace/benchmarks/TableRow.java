@@ -67,7 +67,7 @@ enum TableRow {
 
     /**
      * Divides Tailrace's figure by the peer's. With vacuum held back, the ratio is to Tailrace's own usual rate. It is
-     * rounded to two digits against Tailrace, so that rounding never meets a goal.
+     * rounded to two digits against Tailrace, from the figures as they are printed.
      */
     double ratio(double ofPeer, double own) {
         double divisor = this == VACUUM ? 100 : ofPeer;

@@ -38,8 +38,7 @@ public final class BenchmarkEnvironment implements AutoCloseable {
         this.brokerDirectory =
                 options.brokerDirectory().map(parent -> parent.resolve(workDirectory.getFileName() + "-broker"));
         // Remove the files of deleted topics soon, not during the next measurement. The broker also looks for them at
-        // this
-        // interval, so 0 would keep one of its threads busy.
+        // this interval, so 0 would keep one of its threads busy.
         EmbeddedBroker.Builder builder =
                 EmbeddedBroker.builder().withKafkaDefaults().setting("log.segment.delete.delay.ms", "200");
         brokerDirectory.ifPresent(builder::dataDirectory);
