@@ -6,6 +6,7 @@ import io.tailrace.embedded.harness.TopicScan;
 import io.tailrace.embedded.harness.Wait;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,9 @@ import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
+import org.apache.kafka.common.TopicPartition;
 
 /** Recreates the topics for each contender and counts the rows that it delivered. */
 public final class BenchmarkTopics implements AutoCloseable {
@@ -51,6 +54,21 @@ public final class BenchmarkTopics implements AutoCloseable {
         if (!Wait.until(TIMEOUT, 50, () -> topicsExcept(Set.of()).containsAll(topics))) {
             throw new IllegalStateException("timed out creating topics: " + topics);
         }
+        awaitPartitions(topics);
+    }
+
+    /**
+     * A broker that is still creating a partition can refuse a producer's first batch and accept its second. It then
+     * refuses the first for good (KAFKA-15591). The admin client repeats this request until each partition answers.
+     */
+    private void awaitPartitions(List<String> topics) throws InterruptedException, ExecutionException {
+        Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+        for (String topic : topics) {
+            for (int partition = 0; partition < PARTITIONS; partition++) {
+                ends.put(new TopicPartition(topic, partition), OffsetSpec.latest());
+            }
+        }
+        admin.listOffsets(ends).all().get();
     }
 
     /** Checks that a topic's committed records are rows 0 to {@code wanted} - 1, once each if the contender says so. */
