@@ -1,6 +1,7 @@
 package io.tailrace.broker.client;
 
 import io.tailrace.contract.Daemons;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public class ByteProducer extends KafkaProducer<byte[], byte[]> {
 
     private final long maxBlockMillis;
+    private final boolean isTransactional;
 
     /**
      * A flush has no timeout, and records do not expire while the producer looks for its coordinator. The thread ends
@@ -48,6 +50,7 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
 
     protected ByteProducer(Map<String, Object> settings) {
         super(keepingOrder(settings), new ByteArraySerializer(), new ByteArraySerializer());
+        this.isTransactional = settings.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG) != null;
         Object maxBlock = settings.getOrDefault(
                 ProducerConfig.MAX_BLOCK_MS_CONFIG,
                 ProducerConfig.configDef().defaultValues().get(ProducerConfig.MAX_BLOCK_MS_CONFIG));
@@ -116,6 +119,15 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
             // Kafka hides a failure that precedes the commit behind a message about its "error state".
             throw e.getClass() == KafkaException.class && e.getCause() instanceof ApiException cause ? cause : e;
         }
+    }
+
+    /**
+     * Waits for at most {@code max.block.ms} if there are transactions, whose requests Kafka retries without end, for
+     * example for the offsets of a lost topic. The broker aborts what is left open. Other records expire by themselves.
+     */
+    @Override
+    public void close() {
+        close(Duration.ofMillis(isTransactional ? maxBlockMillis : Long.MAX_VALUE));
     }
 
     private void flushWithTimeout() {

@@ -12,10 +12,12 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.awaitility.Awaitility;
@@ -91,6 +93,23 @@ class ByteProducerTest {
             assertThatThrownBy(producer::flush).hasMessageContaining("a transaction was aborted");
             assertThatThrownBy(producer::beginTransaction).hasMessageContaining("a transaction was aborted");
             assertThat(stack.reader().read(topic)).isEmpty();
+        }
+    }
+
+    @Test
+    void closeEndsAlthoughARequestIsRetriedForEver(Stack stack) {
+        String topic = stack.createTopic("rows", 1);
+        KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 2_000);
+        try (var consumer =
+                KafkaClients.consumer(Map.of("bootstrap.servers", stack.bootstrapServers(), "group.id", topic))) {
+            var offsets = Map.of(new TopicPartition(topic, 1), new OffsetAndMetadata(1));
+            assertThatThrownBy(() -> producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata()))
+                    .as("for a partition that does not exist")
+                    .isInstanceOf(TimeoutException.class);
+
+            assertThat(CompletableFuture.runAsync(producer::close)).succeedsWithin(Duration.ofSeconds(40));
+        } finally {
+            producer.close(Duration.ZERO);
         }
     }
 
