@@ -9,15 +9,12 @@ import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.testkit.ChildJvm;
-import io.tailrace.testkit.ReleasedSurface;
 import io.tailrace.testkit.TopicReader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
@@ -48,7 +45,8 @@ class DevTest {
             assertThat(ConsoleVerbsTest.get(dev.awaitLine("Console     http", TIMEOUT), "")
                             .statusCode())
                     .isEqualTo(200);
-            assertReleasedJsonFields(deadLetterId);
+            execute(ReleasedJson.ROWS);
+            new ReleasedJson(data.resolve("tailrace.yml")).assertCompatible(deadLetterId);
             dev.terminate();
             dev.awaitExit(STOP_TIMEOUT);
         }
@@ -114,38 +112,6 @@ class DevTest {
         CliResult status = runVerb("status", "-o", "json");
         assertThat(status.exitCode()).as(status.out()).isZero();
         assertThat(status.out()).contains("\"active\" : true", "\"name-invalid\" : 1");
-    }
-
-    private void assertReleasedJsonFields(String deadLetterId) throws Exception {
-        String command = "0190b7a0-0000-7000-8000-000000000001";
-        execute("INSERT INTO tailrace.internal_command (id, command_name, run_at) VALUES ('" + command
-                + "', 'later', now() + interval '1 day')");
-        Path invalidConfig = Files.writeString(data.resolve("wrong.yml"), "namespace: 1\n");
-        JsonFields fields = new JsonFields();
-        for (String verb : List.of(
-                "status",
-                "dlq list",
-                "dlq show " + deadLetterId,
-                "dlq replay --dry-run --id " + deadLetterId,
-                "dlq skip --dry-run " + deadLetterId,
-                "dlq discard --dry-run " + deadLetterId,
-                "commands count",
-                "commands list",
-                "commands show " + command,
-                "commands pause later",
-                "commands held",
-                "commands resume later",
-                "commands run-now --dry-run " + command,
-                "commands reschedule --dry-run --at 2999-01-01T00:00:00Z " + command,
-                "commands requeue --dry-run " + command,
-                "commands cancel " + command,
-                "commands purge --dry-run --older-than 1d",
-                "routes explain sales.order-placed")) {
-            String name = verb.replaceAll("^(\\S+ ?[a-z-]*).*", "$1").strip();
-            fields.add(name, runVerb((verb + " -o json").split(" ")));
-        }
-        fields.add("config check", CliRunner.tailrace("config", "check", "-o", "json", "-c", invalidConfig.toString()));
-        ReleasedSurface.of("json").assertCompatible(fields.lines());
     }
 
     private String awaitDeadLetter() {

@@ -17,9 +17,9 @@ final class JsonFields {
 
     /** Adds the fields of one verb's output, and fails if there are none. */
     void add(String verb, CliResult result) throws JsonProcessingException {
-        int before = lines.size();
-        add(verb + ": ", new ObjectMapper().readTree(result.out()));
-        assertThat(lines.size()).as("fields of %s: %s", verb, result).isGreaterThan(before);
+        JsonNode output = new ObjectMapper().readTree(result.out());
+        assertThat(output.size()).as("fields of %s: %s", verb, result).isPositive();
+        add(verb + ": ", output);
     }
 
     Set<String> lines() {

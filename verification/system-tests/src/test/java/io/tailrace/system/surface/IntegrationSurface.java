@@ -13,12 +13,16 @@ import java.util.regex.Pattern;
 
 /**
  * Lists the names that users write into their builds and settings, for the compatibility check: Maven artifacts, Spring
- * properties, the auto-configurations that an application can exclude, and the keys of the Connect plugin.
+ * properties, the auto-configurations that an application can exclude, the keys of the Connect plugin, the parameters
+ * of the migration tools, and the console's pages.
  */
 final class IntegrationSurface {
 
     private static final Pattern LIBRARY =
             Pattern.compile("<dependency>\\s*<groupId>io\\.tailrace</groupId>\\s*<artifactId>([^<]+)");
+
+    private static final Pattern PARAMETER = Pattern.compile("<property name=\"(\\w+)\"");
+    private static final Pattern PAGE = Pattern.compile("routes\\.page\\(\\s*\"([^\"]*)\"");
 
     private IntegrationSurface() {}
 
@@ -32,13 +36,28 @@ final class IntegrationSurface {
         for (Path metadata : RepositoryFiles.find("integrations/spring", "spring-configuration-metadata\\.json")) {
             for (JsonNode property :
                     new ObjectMapper().readTree(metadata.toFile()).path("properties")) {
-                lines.add("Spring property " + property.path("name").asText() + ": exists");
+                String subject = "Spring property " + property.path("name").asText();
+                lines.add(subject + ": exists");
+                if (property.hasNonNull("defaultValue")) {
+                    lines.add(subject + ": is by default "
+                            + property.path("defaultValue").asText());
+                }
             }
         }
         for (Path imports : RepositoryFiles.find("integrations/spring", ".*\\.AutoConfiguration\\.imports")) {
             Files.readAllLines(imports).forEach(name -> lines.add("auto-configuration " + name + ": exists"));
         }
         new CaptureConnector().config().names().forEach(key -> lines.add("connector key " + key + ": exists"));
+        PARAMETER
+                .matcher(Files.readString(RepositoryFiles.path(
+                        "integrations/migrations/src/main/resources/io/tailrace/migrations/changelog.xml")))
+                .results()
+                .forEach(parameter -> lines.add("migration parameter " + parameter.group(1) + ": exists"));
+        for (Path source : RepositoryFiles.find("integrations/console/src/main", ".*\\.java")) {
+            PAGE.matcher(Files.readString(source))
+                    .results()
+                    .forEach(page -> lines.add("console page /" + page.group(1) + ": exists"));
+        }
         return lines;
     }
 }

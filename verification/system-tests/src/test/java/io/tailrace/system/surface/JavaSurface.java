@@ -6,13 +6,16 @@ import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.FastPath;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.runtime.Tailrace;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.spring.PayloadWriter;
 import io.tailrace.spring.SpringTransactions;
 import io.tailrace.spring.TailraceDataSource;
 import io.tailrace.spring.TailraceDatabase;
+import io.tailrace.spring.TailraceLifecycle;
 import io.tailrace.spring.TailraceTemplate;
 import io.tailrace.spring.TenantHolder;
 import io.tailrace.spring.dev.TailracePipelineTest;
+import io.tailrace.spring.kafka.PayloadReader;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -57,6 +60,9 @@ final class JavaSurface {
             ConfigReader.class,
             Tailrace.class,
             TailraceTemplate.class,
+            TailraceLifecycle.class,
+            SchemaUpdate.class,
+            PayloadReader.class,
             PayloadWriter.class,
             SpringTransactions.class,
             TailraceDataSource.class,
@@ -97,9 +103,11 @@ final class JavaSurface {
         for (String name : NAMED) {
             types.lines.add(name + ": " + kind(Class.forName(name)));
         }
-        // This class cannot be loaded without Flyway.
-        if (JavaSurface.class.getResource("/io/tailrace/migrations/FlywayCallback.class") != null) {
-            types.lines.add("io.tailrace.migrations.FlywayCallback: class");
+        // These classes cannot be loaded without their tools.
+        for (String name : List.of("FlywayCallback", "LiquibaseChange")) {
+            if (JavaSurface.class.getResource("/io/tailrace/migrations/" + name + ".class") != null) {
+                types.lines.add("io.tailrace.migrations." + name + ": class");
+            }
         }
         return types.lines;
     }
@@ -118,6 +126,9 @@ final class JavaSurface {
     private void add(Class<?> type) {
         String subject = type.getName().replace('$', '.');
         lines.add(subject + ": " + kind(type));
+        if (type.isAnnotation()) {
+            AnnotationSurface.of(type).forEach(line -> lines.add(subject + ": " + line));
+        }
         boolean isExtensible = isExtensible(type);
         if (isExtensible) {
             lines.add(subject + ": may be extended");
@@ -143,7 +154,7 @@ final class JavaSurface {
             if (isExposed(method.getModifiers(), isExtensible) && !STANDARD_METHODS.contains(method.getName())) {
                 String returned = shortName(method.getGenericReturnType()) + " ";
                 add(subject, method, Modifier.isStatic(method.getModifiers()) ? "static " + returned : returned, "");
-                if (isExtensible && Modifier.isAbstract(method.getModifiers())) {
+                if (isExtensible && !type.isAnnotation() && Modifier.isAbstract(method.getModifiers())) {
                     add(subject, method, returned, "must implement ");
                 }
             }

@@ -38,7 +38,7 @@ class ReleasedSurfaceTest {
         Pattern className = Pattern.compile("io\\.tailrace(?:\\.[a-z0-9]+)+\\.[A-Z]\\w+");
         Set<String> named = new TreeSet<>();
         for (String directory : List.of("docs/use", "docs/run", "examples", "connect-config", "deploy")) {
-            for (Path file : RepositoryFiles.find(directory, ".*\\.(md|java|json|properties|ya?ml)")) {
+            for (Path file : RepositoryFiles.find(directory, ".*\\.(md|java|kt|json|properties|ya?ml)")) {
                 className.matcher(Files.readString(file)).results().forEach(found -> named.add(found.group()));
             }
         }

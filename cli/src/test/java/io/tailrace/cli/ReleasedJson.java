@@ -1,0 +1,128 @@
+package io.tailrace.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.cli.CliRunner.CliResult;
+import io.tailrace.testkit.ReleasedSurface;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Runs the verbs against {@code tailrace dev}, and compares their JSON with the released fields. Not thread-safe. */
+final class ReleasedJson {
+
+    private static final String COMMAND = "0190b7a0-0000-7000-8000-000000000001";
+
+    /** Gives the verbs a scheduled command, a key that waits for a missing handler, a secret and a schedule. */
+    static final String ROWS = """
+            INSERT INTO tailrace.internal_command (id, command_name, run_at) VALUES ('%s', 'later', now() + interval '1 day');
+            INSERT INTO tailrace.internal_command (command_name, ordering_key, payload) VALUES ('unhandled', 'k', '{"password": "x"}');
+            SELECT tailrace.declare_schedule('report', 'unhandled', '@yearly')""".formatted(COMMAND);
+
+    private final ReleasedSurface released = ReleasedSurface.of("json");
+    private final JsonFields fields = new JsonFields();
+    private final Path config;
+
+    ReleasedJson(Path config) {
+        this.config = config;
+    }
+
+    void assertCompatible(String deadLetterId) throws IOException {
+        once("commands pause", "later");
+        poll("keys");
+        once("schedules run-now", "report");
+        poll("schedules list");
+        poll("schedules show", "report");
+        poll("schedules preview", "--cron", "@daily");
+        for (String verb : List.of("pause", "resume", "remove")) {
+            once("schedules " + verb, "report");
+        }
+        for (String verb : List.of(
+                "status",
+                "rows",
+                "history",
+                "log",
+                "verify",
+                "dlq list",
+                "dlq groups",
+                "commands count",
+                "commands names",
+                "commands list",
+                "commands held",
+                "commands paused",
+                "config show",
+                "routes lint")) {
+            poll(verb);
+        }
+        once("trace", deadLetterId);
+        poll("trace", "k");
+        poll("reconcile", "--dry-run");
+        poll("routes explain", "sales.order-placed");
+        poll("dlq show", deadLetterId);
+        for (String verb : List.of("replay", "skip", "discard")) {
+            poll("dlq " + verb, "--dry-run", deadLetterId);
+        }
+        addCommandActions();
+        addSubscriptionVerbs();
+        Path invalid = Files.writeString(config.resolveSibling("wrong.yml"), "namespace: 1\n");
+        add(invalid, "config check");
+        Path foreign = Files.writeString(
+                config.resolveSibling("foreign.yml"),
+                Files.readString(config).replace("namespace: dev", "namespace: other"));
+        add(foreign, "engine check");
+        add(foreign, "db check");
+        released.assertCompatible(fields.lines());
+    }
+
+    private void addCommandActions() throws IOException {
+        poll("commands show", COMMAND);
+        once("commands resume", "later");
+        once("commands run-now", "--dry-run", COMMAND);
+        once("commands reschedule", "--dry-run", "--at", "2999-01-01T00:00:00Z", COMMAND);
+        once("commands requeue", "--dry-run", COMMAND);
+        once("commands cancel", COMMAND);
+        once("commands purge", "--dry-run", "--older-than", "1d");
+    }
+
+    private void addSubscriptionVerbs() throws IOException {
+        Path subscribed = Files.writeString(
+                config.resolveSibling("subscribed.yml"),
+                Files.readString(config) + "\nsubscriptions: {billing: {events: ['sales.*']}}\n");
+        add(subscribed, "subscriptions pause", "billing");
+        add(subscribed, "subscriptions paused");
+        add(subscribed, "subscriptions resume", "billing");
+        add(subscribed, "subscriptions rerun", "--dry-run", "--since", "1h", "billing");
+        once("subscriptions forget", "--dry-run", "billing");
+    }
+
+    /** Repeats a verb until it has printed its released fields, because some appear only once the parts have the rows. */
+    private void poll(String verb, String... arguments) {
+        await(verb)
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> {
+                    once(verb, arguments);
+                    assertThat(ReleasedSurface.of("json", verb).lines())
+                            .filteredOn(line -> !fields.lines().contains(line))
+                            .as("released fields that are missing")
+                            .isEmpty();
+                });
+    }
+
+    private void once(String verb, String... arguments) throws IOException {
+        add(config, verb, arguments);
+    }
+
+    private void add(Path file, String verb, String... arguments) throws IOException {
+        String[] options = {"-o", "json", "--config", file.toString()};
+        CliResult result = CliRunner.tailrace(Stream.of(verb.split(" "), arguments, options)
+                .flatMap(Stream::of)
+                .toArray(String[]::new));
+        fields.add(verb, result);
+    }
+}
