@@ -14,7 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,10 +26,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 @RealParts
 class UpgradeTest {
 
-    /** The last schema version of release 0.1.0. Later ones are those of 0.2.0. */
+    /** The last schema version of release 0.1.0. */
     static final int FIRST_RELEASE = 11;
 
     static final int SECOND_RELEASE = 13;
+
+    private static final int LATEST_RELEASE = 17;
+
+    /** The releases by their last schema version. */
+    private static final Map<Integer, String> RELEASES =
+            Map.of(FIRST_RELEASE, "0.1.0", SECOND_RELEASE, "0.2.0", LATEST_RELEASE, "0.3.0");
+
+    /** System property with the version of the release to record. */
+    private static final String RECORD_PROPERTY = "schema.record";
 
     /** @param version the last applied version; below 11 simulates an interrupted migration */
     @ParameterizedTest
@@ -36,7 +49,10 @@ class UpgradeTest {
         "ALL, 4, false",
         "INBOX, 13, false",
         "ALL, 13, false",
-        "ALL, 13, true"
+        "ALL, 13, true",
+        "INBOX, 17, false",
+        "ALL, 17, false",
+        "ALL, 17, true"
     })
     void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
         Ownership ownership = SchemaTestDatabase.ownership(stack);
@@ -65,6 +81,44 @@ class UpgradeTest {
             List<String> upgraded = dump(connection);
             assertThat(upgraded).filteredOn(line -> !fresh.contains(line)).isEmpty();
             assertThat(upgraded).containsExactlyInAnyOrderElementsOf(fresh);
+        }
+    }
+
+    @Test
+    void releasedFilesChangeOnlyWithHigherRevision() throws IOException {
+        List<MigrationHistory.Entry> released = Pattern.compile("checksum\\) VALUES \\((\\d+), '(\\w+)', '(\\w+)'")
+                .matcher(readReleasedFile(LATEST_RELEASE, Scope.ALL.name()))
+                .results()
+                .map(row -> new MigrationHistory.Entry(Integer.parseInt(row.group(1)), row.group(2), row.group(3)))
+                .toList();
+        // The last file is a repeatable one, whose version is the revision.
+        int revision = released.get(released.size() - 1).version();
+
+        assertThat(Migration.ALL)
+                .filteredOn(file ->
+                        file.version() <= (file.kind() == Migration.Kind.REPEATABLE ? revision : LATEST_RELEASE))
+                .extracting(file -> new MigrationHistory.Entry(file.version(), file.description(), file.checksum()))
+                .as("a change needs a new version, or for a repeatable file a higher Migration.REVISION")
+                .isSubsetOf(released);
+    }
+
+    /** Records the schema of the current build. */
+    @Test
+    @EnabledIfSystemProperty(named = RECORD_PROPERTY, matches = ".+")
+    void record() throws IOException {
+        Path archive = archive(System.getProperty(RECORD_PROPERTY, ""));
+        assertThat(archive).doesNotExist();
+        SqlTemplate template = SqlTemplate.of(TableNames.DEFAULT);
+        try (FileSystem files = FileSystems.newFileSystem(archive, Map.of("create", "true"))) {
+            for (Scope scope : Scope.values()) {
+                StringBuilder script =
+                        new StringBuilder("CREATE SCHEMA tailrace;" + template.fillResource("schema_version.sql"));
+                Migration.of(scope).forEach(migration -> script.append(migration.sql(template)));
+                Files.writeString(files.getPath(scope.name() + ".sql"), script);
+            }
+            for (String name : List.of("publication.sql", "partition_outbox.sql")) {
+                Files.writeString(files.getPath(name), SqlTemplate.readResource(name));
+            }
         }
     }
 
@@ -165,9 +219,13 @@ class UpgradeTest {
         }
     }
 
+    private static Path archive(String release) {
+        return Path.of("src/test/resources/schema-" + release + ".zip");
+    }
+
     private static String readReleasedFile(int version, String name) throws IOException {
-        String release = version > FIRST_RELEASE ? "0.2.0" : "0.1.0";
-        try (FileSystem files = FileSystems.newFileSystem(Path.of("src/test/resources/schema-" + release + ".zip"))) {
+        String release = Objects.requireNonNull(RELEASES.get(Math.max(version, FIRST_RELEASE)));
+        try (FileSystem files = FileSystems.newFileSystem(archive(release))) {
             return Files.readString(files.getPath(name + ".sql"));
         }
     }
