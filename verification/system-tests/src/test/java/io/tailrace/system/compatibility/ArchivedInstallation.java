@@ -51,7 +51,16 @@ final class ArchivedInstallation implements AutoCloseable {
             "tailrace.outbox",
             "tailrace.internal_command",
             "tailrace.delivery",
-            "tailrace.pause");
+            "tailrace.pause",
+            "tailrace.inbox_owner",
+            "tailrace.recurring_command",
+            "tailrace.recurring_occurrence",
+            "tailrace.limit_rule",
+            "tailrace.limit_executor",
+            "tailrace.limit_share",
+            "tailrace.limit_spent",
+            "tailrace.limit_backlog",
+            "tailrace.limit_woken");
 
     private final Stack stack;
     private final Path directory;
@@ -83,10 +92,15 @@ final class ArchivedInstallation implements AutoCloseable {
                 Statement statement = connection.createStatement()) {
             statement.execute(Files.readString(directory.resolve(SCHEMA)));
             for (String table : TABLES) {
+                Path rows = directory.resolve(ROWS).resolve(table + ".json");
+                if (!Files.exists(rows)) {
+                    // The table came with a later release.
+                    continue;
+                }
                 try (PreparedStatement insert = connection.prepareStatement(
                         "INSERT INTO " + table + " OVERRIDING SYSTEM VALUE SELECT * FROM json_populate_recordset(NULL::"
                                 + table + ", ?::json)")) {
-                    insert.setString(1, Files.readString(directory.resolve(ROWS).resolve(table + ".json")));
+                    insert.setString(1, Files.readString(rows));
                     insert.execute();
                 }
             }

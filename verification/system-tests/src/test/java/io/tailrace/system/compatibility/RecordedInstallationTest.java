@@ -71,31 +71,87 @@ class RecordedInstallationTest {
         "installation-0.2.0.zip.gz, false"
     })
     void everyRowArrivesOnce(String recorded, boolean migrated, Stack stack) throws Exception {
-        try (InputStream file =
-                        Objects.requireNonNull(RecordedInstallationTest.class.getResourceAsStream("/" + recorded));
-                ArchivedInstallation installation = ArchivedInstallation.restore(file, stack, directory)) {
-            // One router task restores its state from the changelogs; the others use their local stores.
-            TestPipeline.deleteRecursively(directory.resolve("state/shop.router/0_1"));
+        try (ArchivedInstallation installation = restore(recorded, stack);
+                TestPipeline pipeline = migrated
+                        ? TestPipeline.migrated(stack, installation.settings())
+                        : TestPipeline.unmigrated(stack, installation.settings())) {
             TestApplication app = TestApplication.attach(stack);
-            movePosition(app, installation.bootstrapServers());
-            try (TestPipeline pipeline = migrated
-                    ? TestPipeline.migrated(stack, installation.settings())
-                    : TestPipeline.unmigrated(stack, installation.settings())) {
-                pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-                try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING)) {
-                    executor.start();
-                    app.insertCommand("done", "{\"n\":3}");
-                    app.insertEvent("shop.order", "event-done", 3);
-                    unblockAllRows(app, pipeline);
-                    awaitAllDone(app);
-                }
-                assertOnceAndInOrder(app, installation.bootstrapServers(), pipeline.destination("shop"));
-                assertThat(app.queryLong("SELECT sum(attempts) FROM " + TestApplication.COMMANDS
-                                + " WHERE ordering_key IN ('done', 'due', 'raw', 'later')"))
-                        .as("attempts of commands that never fail")
-                        .isZero();
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING)) {
+                executor.start();
+                insertNewRows(app);
+                unblockAllRows(app, pipeline);
+                awaitAllDone(app);
+            }
+            assertResults(app, installation, pipeline);
+        }
+    }
+
+    /**
+     * Like {@link #everyRowArrivesOnce}, for the releases since 0.3.0. A release needs a case without migration once
+     * its schema differs from this build's.
+     */
+    @ParameterizedTest
+    @CsvSource("installation-0.3.0.zip.gz, true")
+    void rowsSchedulesLimitsAndHistoryContinue(String recorded, boolean migrated, Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore(recorded, stack);
+                TestPipeline pipeline = migrated
+                        ? TestPipeline.migrated(stack, installation.settings())
+                        : TestPipeline.unmigrated(stack, installation.settings())) {
+            TestApplication app = TestApplication.attach(stack);
+            RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
+            features.setAgeOfSpentPermits(Duration.ZERO);
+            String schedules = features.scheduleDefinitions();
+            features.assertRecordedHistory();
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING, RecordedFeatures.LIMITED)) {
+                executor.start();
+                insertNewRows(app);
+                features.awaitNewOccurrence(RecordedFeatures.ACTIVE_SCHEDULE);
+                assertThat(features.scheduleDefinitions()).isEqualTo(schedules);
+                assertThat(pipeline.run("commands paused -o json")).contains(PAUSED, "stocktaking");
+                assertThat(app.effectsOf(PAUSED)).isEmpty();
+                features.assertRowsWaitForLimit();
+
+                features.setAgeOfSpentPermits(Duration.ofDays(2));
+                unblockAllRows(app, pipeline);
+                features.resumePausedSchedule();
+                features.pauseSchedules();
+                awaitAllDone(app);
+            }
+            assertResults(app, installation, pipeline);
+            features.awaitInHistory(PAUSED);
+        }
+    }
+
+    private ArchivedInstallation restore(String recorded, Stack stack) throws Exception {
+        try (InputStream file =
+                Objects.requireNonNull(RecordedInstallationTest.class.getResourceAsStream("/" + recorded))) {
+            ArchivedInstallation installation = ArchivedInstallation.restore(file, stack, directory);
+            try {
+                // One router task restores its state from the changelogs; the others use their local stores.
+                TestPipeline.deleteRecursively(directory.resolve("state/shop.router/0_1"));
+                movePosition(TestApplication.attach(stack), installation.bootstrapServers());
+                return installation;
+            } catch (Exception e) {
+                installation.close();
+                throw e;
             }
         }
+    }
+
+    private static void insertNewRows(TestApplication app) throws Exception {
+        app.insertCommand("done", "{\"n\":3}");
+        app.insertEvent("shop.order", "event-done", 3);
+    }
+
+    private static void assertResults(TestApplication app, ArchivedInstallation installation, TestPipeline pipeline)
+            throws Exception {
+        assertOnceAndInOrder(app, installation.bootstrapServers(), pipeline.destination("shop"));
+        assertThat(app.queryLong("SELECT sum(attempts) FROM " + TestApplication.COMMANDS
+                        + " WHERE ordering_key IN ('done', 'due', 'raw', 'later', 'shop.limited')"))
+                .as("attempts of commands that never fail")
+                .isZero();
     }
 
     /** Points the recorded position at the WAL and the publication of the test's database. All other fields stay as recorded. */
@@ -110,6 +166,8 @@ class RecordedInstallationTest {
                 .put("txId", 0)
                 .put("lsn", "0/0")
                 .put("index", 0);
+        // The engine would look for this commit in the WAL, which no archive holds.
+        position.remove("lastCommitMicros");
         if (position.has("publicationVersion")) {
             position.put("publicationVersion", app.queryString("""
                     SELECT format('%s/%s ', pubowner, xmin)
@@ -151,7 +209,8 @@ class RecordedInstallationTest {
                 .pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> {
                     assertThat(app.queryString("SELECT string_agg(command_name || ' ' || ordering_key, ', ') FROM "
-                                    + TestApplication.COMMANDS + " WHERE status <> 'COMPLETED'"))
+                                    + TestApplication.COMMANDS
+                                    + " WHERE status <> 'COMPLETED' AND ordering_key <> 'cancelled'"))
                             .isEqualTo("null");
                     assertThat(app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE status = 'COMPLETED'"))
                             .isEqualTo(app.queryLong("SELECT count(*) FROM " + TestApplication.EVENTS
@@ -161,8 +220,9 @@ class RecordedInstallationTest {
 
     static void assertOnceAndInOrder(TestApplication app, String bootstrapServers, String destination)
             throws Exception {
-        String rows = "(SELECT id FROM " + TestApplication.COMMANDS + " UNION ALL SELECT id FROM "
-                + TestApplication.EVENTS + " WHERE event_name = 'shop.order')";
+        String rows = "(SELECT id FROM " + TestApplication.COMMANDS
+                + " WHERE ordering_key <> 'cancelled' UNION ALL SELECT id FROM " + TestApplication.EVENTS
+                + " WHERE event_name = 'shop.order')";
         assertThat(app.effects())
                 .extracting(TestApplication.Effect::commandId)
                 .doesNotHaveDuplicates()
@@ -185,11 +245,12 @@ class RecordedInstallationTest {
         TestApplication app = TestApplication.create(stack);
         try (ArchivedInstallation installation = ArchivedInstallation.create(stack, directory.resolve("data"));
                 TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
-            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            try (CommandExecutor executor = executor(pipeline, PAUSED)) {
+            pipeline.configure(RecordedFeatures::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            try (CommandExecutor executor = executor(pipeline, PAUSED, RecordedFeatures.LIMITED)) {
                 new PauseAdmin(pipeline.config().source()).pause(PAUSED, "tester", "stocktaking");
                 executor.start();
                 createRowsInEveryState(app);
+                new RecordedFeatures(app, pipeline).create();
             }
             killExecutorDuringRun(stack, app, pipeline, BillingHandler.writeServiceFile(directory.resolve("classes")));
             // A due command that no executor has read.
@@ -237,9 +298,15 @@ class RecordedInstallationTest {
                                 + " (command_name, ordering_key, payload, run_at) VALUES ('shop.work', 'later', '{\"n\":1}', '2999-01-01')");
             }
         });
+        // The pause keeps this command from running before it is cancelled.
+        UUID cancelled =
+                app.inTransaction(connection -> TestApplication.insertCommand(connection, PAUSED, "cancelled", "{}"));
+        app.queryString("SELECT tailrace.cancel_command('" + cancelled + "')");
+        assertThat(app.commandColumn(cancelled, "status")).isEqualTo("CANCELLED");
         app.insertEvent("nowhere.to-go", null, 1);
         await("rows in every state").atMost(TIMEOUT).untilAsserted(() -> {
-            assertThat(app.effects()).hasSize(4);
+            assertThat(app.effectsOf("done")).hasSize(2);
+            assertThat(app.effectsOf("event-done")).hasSize(2);
             assertThat(app.queryString(
                             "SELECT string_agg(ordering_key || ' ' || status || ' ' || coalesce(hold, ''), ', ' ORDER BY ordering_key)"
                                     + " FROM " + TestApplication.COMMANDS
