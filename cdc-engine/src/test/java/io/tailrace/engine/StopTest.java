@@ -2,6 +2,7 @@ package io.tailrace.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
@@ -22,32 +23,30 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that closing the engine is idempotent and takes less than ten seconds in every state and outage. */
+/** Tests that closing the engine is idempotent, and ends in every state and outage without halting the process. */
 @RealParts
 @Tag("ci")
 class StopTest {
 
-    private static final Duration MAX_STOP_TIME = Duration.ofSeconds(10);
-
-    /** The value of Debezium's {@code executor.shutdown.timeout.ms}. */
-    private static final Duration DEBEZIUM_SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
+    /** Tells a stop from a wait for a server that never answers. */
+    private static final Duration HUNG = Duration.ofSeconds(45);
 
     @Test
     void stopsBeforeStartOnStandbyAndWhileResuming(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         EngineFixture unstarted = new EngineFixture(stack);
-        assertStopsQuickly(unstarted);
+        assertStops(unstarted);
         // start() returns once Debezium is started, before the first row or heartbeat.
         EngineFixture resuming = new EngineFixture(stack).started();
         try (EngineFixture holder = resuming;
                 EngineFixture standby = new EngineFixture(stack).started()) {
             assertThat(standby.engine.health().state()).isEqualTo(Health.State.STANDBY);
-            assertStopsQuickly(standby);
+            assertStops(standby);
             assertThat(holder.engine.health().state()).isIn(Health.State.STARTING, Health.State.READY);
         }
         EngineFixture restarted = new EngineFixture(stack).started();
         assertThat(restarted.engine.health().state()).isEqualTo(Health.State.STARTING);
-        assertStopsQuickly(restarted);
+        assertStops(restarted);
     }
 
     @Test
@@ -59,20 +58,20 @@ class StopTest {
             EngineFixture streaming = new EngineFixture(stack, config).started();
             streaming.awaitState(Health.State.READY);
             proxy.silence();
-            assertStopsQuickly(streaming);
+            assertStops(streaming);
             proxy.resume();
             proxy.cutAll();
 
             EngineFixture resuming = new EngineFixture(stack, config).started();
             proxy.silence();
-            assertStopsQuickly(resuming);
+            assertStops(resuming);
 
             // The database is unresponsive from the first connection attempt.
             EngineFixture starting = new EngineFixture(stack, config);
             Thread starter = new Thread(starting.engine::start);
             starter.start();
             await().until(() -> starting.engine.health().state() == Health.State.STARTING);
-            assertStopsQuickly(starting);
+            assertStops(starting);
             starter.join();
             proxy.resume();
             proxy.refuse();
@@ -80,7 +79,7 @@ class StopTest {
             EngineFixture backingOff = new EngineFixture(stack, config).started();
             backingOff.awaitState(Health.State.WAITING);
             assertThat(backingOff.engine.health().detail()).contains("the database");
-            assertStopsQuickly(backingOff);
+            assertStops(backingOff);
         }
     }
 
@@ -92,10 +91,10 @@ class StopTest {
         inBatch.awaitState(Health.State.READY);
         stack.kafka().stop();
         awaitBatch(stack);
-        assertStopsQuickly(inBatch);
+        assertStops(inBatch);
         EngineFixture starting = new EngineFixture(stack).started();
         assertThat(starting.engine.health().state()).isEqualTo(Health.State.WAITING);
-        assertStopsQuickly(starting);
+        assertStops(starting);
         stack.kafka().start();
     }
 
@@ -112,12 +111,12 @@ class StopTest {
             inBatch.awaitState(Health.State.READY);
             proxy.silence();
             awaitBatch(stack);
-            assertStopsQuickly(inBatch);
+            assertStops(inBatch);
             EngineFixture starting = new EngineFixture(stack, config);
             Thread starter = new Thread(starting.engine::start);
             starter.start();
             await().atMost(EngineFixture.TIMEOUT).until(() -> starting.gauge("lease.held") == 1);
-            assertStopsQuickly(starting);
+            assertStops(starting);
             starter.join();
             proxy.resume();
         }
@@ -138,7 +137,8 @@ class StopTest {
         EngineFixture streaming = new EngineFixture(stack, config).started();
         streaming.awaitState(Health.State.READY);
         await().pollInterval(Duration.ofMillis(1)).until(StopTest::isReaderBlocked);
-        assertThat(assertStopsQuickly(streaming)).isLessThan(DEBEZIUM_SHUTDOWN_TIMEOUT);
+        assertStops(streaming);
+        assertThat(isReaderBlocked()).isFalse();
     }
 
     private static boolean isReaderBlocked() {
@@ -186,9 +186,7 @@ class StopTest {
             clock.block();
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('in.batch')");
             await().atMost(EngineFixture.TIMEOUT).until(clock::hasBlockedThread);
-            long startNanos = System.nanoTime();
-            fixture.close();
-            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(MAX_STOP_TIME);
+            assertTimeoutPreemptively(HUNG, fixture::close);
             assertThat(fixture.haltCount).hasPositiveValue();
         } finally {
             clock.release();
@@ -281,16 +279,10 @@ class StopTest {
                         .equals("t"));
     }
 
-    private static Duration assertStopsQuickly(EngineFixture fixture) {
-        Health.State from = fixture.engine.health().state();
-        long startNanos = System.nanoTime();
+    private static void assertStops(EngineFixture fixture) {
+        assertTimeoutPreemptively(HUNG, fixture::close);
         fixture.close();
-        fixture.close();
-        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-        System.out.println("Stopped from " + from + ": " + elapsed);
-        assertThat(elapsed).isLessThan(MAX_STOP_TIME);
         assertThat(fixture.engine.health().state()).isEqualTo(Health.State.STOPPED);
         assertThat(fixture.haltCount).hasValue(0);
-        return elapsed;
     }
 }

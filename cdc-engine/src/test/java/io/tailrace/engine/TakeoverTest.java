@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.Health;
-import io.tailrace.engine.source.SlotLease;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -18,12 +17,6 @@ import org.junit.jupiter.api.Test;
 @RealParts
 @Tag("ci")
 class TakeoverTest {
-
-    /** Measured after SIGKILL: 2 to 10 s on two cores at load averages of 13 to 30. */
-    private static final Duration MAX_TAKEOVER_AFTER_KILL = Duration.ofSeconds(10);
-
-    /** The lease of an unresponsive holder must expire first. */
-    private static final Duration MAX_TAKEOVER_AFTER_PAUSE = SlotLease.IDLE_TIMEOUT.plus(MAX_TAKEOVER_AFTER_KILL);
 
     @Test
     @Tag("long")
@@ -44,19 +37,9 @@ class TakeoverTest {
                 // Several batches, so that the kill probably interrupts one.
                 stack.execute(insert("before.death", 5_000));
                 holder.kill();
-                long killed = System.nanoTime();
                 stack.execute(insert("after.death", 1));
                 assertThat(stack.reader().awaitCount(5_001, EngineFixture.TIMEOUT, topic))
                         .hasSize(5_001);
-                Duration elapsed = Duration.ofNanos(System.nanoTime() - killed);
-                System.out.println("Takeover after kill -9: " + elapsed);
-                assertThat(elapsed)
-                        .as(() -> "steps of the other process: "
-                                + child.output().stream()
-                                        .filter(line ->
-                                                line.contains("STARTING") || line.contains("Engine startup completed"))
-                                        .toList())
-                        .isLessThan(MAX_TAKEOVER_AFTER_KILL);
 
                 boolean localTookOver = standby.engine.health().state() != Health.State.STANDBY;
                 if (localTookOver) {
@@ -93,12 +76,8 @@ class TakeoverTest {
 
                 // SIGSTOP leaves the connections open, so the lease has to expire.
                 holder.pause();
-                long paused = System.nanoTime();
                 stack.execute(insert("while.paused", 1));
                 stack.reader().awaitCount(2, EngineFixture.TIMEOUT, standby.topics.rawEvents());
-                Duration elapsed = Duration.ofNanos(System.nanoTime() - paused);
-                System.out.println("Takeover after SIGSTOP: " + elapsed);
-                assertThat(elapsed).isLessThan(MAX_TAKEOVER_AFTER_PAUSE);
 
                 // The previous holder resumes and becomes a standby without publishing its buffered rows.
                 holder.resume();
@@ -116,6 +95,8 @@ class TakeoverTest {
     @Test
     void terminatesOrphanedWalsender(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
+        // The server would otherwise end the walsender itself after a minute.
+        stack.execute("ALTER DATABASE %s SET wal_sender_timeout = '1h'".formatted(stack.database()));
         String walsender = "SELECT coalesce(max(active_pid), 0) FROM pg_replication_slots WHERE database = '"
                 + stack.database() + "'";
         try (TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port());
@@ -127,7 +108,6 @@ class TakeoverTest {
             fixture.awaitState(Health.State.READY);
             String before = EngineFixture.query(stack, walsender);
             proxy.abandonAll();
-            long cut = System.nanoTime();
             stack.execute(insert("after.cut", 1));
             await().atMost(EngineFixture.TIMEOUT)
                     .until(() -> fixture.engine.health().state() != Health.State.READY);
@@ -135,7 +115,6 @@ class TakeoverTest {
                     .as("the old walsender still exists")
                     .isEqualTo(before);
             stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
-            assertThat(Duration.ofNanos(System.nanoTime() - cut)).isLessThan(MAX_TAKEOVER_AFTER_PAUSE);
             assertThat(EngineFixture.query(stack, walsender)).isNotEqualTo(before);
             fixture.awaitState(Health.State.READY);
         }

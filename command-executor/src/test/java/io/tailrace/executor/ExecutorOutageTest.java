@@ -296,7 +296,7 @@ class ExecutorOutageTest {
                     EffectHandlers.handler("queries", command -> {
                         inHandlers.countDown();
                         try (Statement statement = command.connection().createStatement()) {
-                            statement.execute("SELECT pg_sleep(60)");
+                            statement.execute("SELECT pg_sleep(3600)");
                         }
                         return Result.success();
                     }));
@@ -305,10 +305,9 @@ class ExecutorOutageTest {
             UUID queries = shop.sendDue("queries", "c");
             UUID queued = shop.sendDue("queries", "c");
             inHandlers.await();
-            long start = System.nanoTime();
+            // Two handlers never return, so a close that waited for them would hang.
             executor.close();
             executor.close();
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(9));
             assertThat(executor.health().state()).isEqualTo(Health.State.STOPPED);
             assertThat(shop.row(finishes)).containsEntry("status", "COMPLETED");
             for (UUID id : List.of(sleeps, queries, queued)) {

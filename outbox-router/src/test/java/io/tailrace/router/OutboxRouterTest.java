@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.MutableClock;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -48,14 +49,17 @@ class OutboxRouterTest {
     @Test
     void unroutableEventBlocksOnlyItsKeyAndCommandsAreDispatchedWhenDue(Stack stack) {
         String ns = stack.namespace();
-        // Long enough for a busy machine to route all other rows before the retry.
-        RetryPolicy slow = new RetryPolicy(Duration.ofSeconds(5), Duration.ofSeconds(10), 2);
-        OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state, slow, true);
+        // The retry and the command are due only when the test advances the clock.
+        MutableClock clock = MutableClock.at(Instant.now());
+        OutboxRouter router = new OutboxRouter(
+                TestRouters.config(ns, stack.bootstrapServers(), state, TestRouters.RETRY, true),
+                new SimpleMeterRegistry(),
+                clock);
         router.start();
         try (router;
                 RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             awaitReady(router);
-            Instant due = Instant.now().plusMillis(1_500);
+            Instant due = clock.instant().plusSeconds(2);
             List<CommitHistory.Row> rows = new ArrayList<>(List.of(new CommitHistory.Row("first", null)));
             raw.inTransaction(() -> raw.event("first", "sales.order-placed", null));
             awaitCount(stack, 1, ns + ".events.sales");
@@ -69,6 +73,10 @@ class OutboxRouterTest {
                     rows.add(new CommitHistory.Row("e" + i, key));
                 }
             });
+
+            awaitCount(stack, 476, ns + ".events.sales");
+            awaitCount(stack, 1, ns + ".commands");
+            clock.advance(Duration.ofSeconds(3));
 
             List<ConsumerRecord<byte[], byte[]>> routed = awaitCount(stack, 501, ns + ".events.sales");
             CommitHistory.of(rows).compare(routed, OutboxRouterTest::id).assertClean();

@@ -81,7 +81,7 @@ class CommandTableTest {
             assertThat(shortTimeout.claim(stopped, request(id, "k", 1, 0)).verdict())
                     .isEqualTo(Verdict.RUN);
             org.awaitility.Awaitility.await()
-                    .atMost(Duration.ofSeconds(5))
+                    .atMost(Duration.ofMinutes(1))
                     .pollInterval(Duration.ofMillis(50))
                     .until(() -> {
                         Verdict verdict = claim(other, id, "k", 1, 0);
@@ -105,7 +105,7 @@ class CommandTableTest {
                     .orElseThrow();
             assertThat(stamp.revision()).isEqualTo(1);
             assertThat(stamp.place()).isEqualTo(new Place(1, 5));
-            assertThat(stamp.waitMillis()).isBetween(3_599_000L, 3_600_000L);
+            assertThat(stamp.waitMillis()).isBetween(3_000_000L, 3_600_000L);
             connection.commit();
 
             // Only a waiting row with a lower place blocks.

@@ -118,13 +118,12 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
      * @throws StartRefused if the startup checks fail, which stops the router
      */
     void beforeJoining() {
-        int tries = failureCount();
-        if (tries == 0) {
+        if (!hasFailedThreads()) {
             return;
         }
         // Retry until the cluster responds, because this thread would otherwise fail too.
-        for (; !closing.isStopped(); tries++) {
-            backOff(Math.min(maxBackoffMillis(), INITIAL_BACKOFF_MILLIS << Math.min(tries - 1, 10)));
+        for (int retries = 0; !closing.isStopped(); retries++) {
+            backOff(backoffMillis(retries));
             try {
                 removeFailedMembers();
                 return;
@@ -155,12 +154,14 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
         closing.stop();
     }
 
-    private synchronized int failureCount() {
-        return failedThreads.isEmpty() ? 0 : failureCount;
+    private synchronized boolean hasFailedThreads() {
+        return !failedThreads.isEmpty();
     }
 
-    private synchronized long maxBackoffMillis() {
-        return lastFailureKind == FailureKind.TRANSIENT ? MAX_OUTAGE_BACKOFF_MILLIS : MAX_BACKOFF_MILLIS;
+    /** Returns the wait of a replacement thread that has found Kafka unreachable this many times. */
+    synchronized long backoffMillis(int retries) {
+        long max = lastFailureKind == FailureKind.TRANSIENT ? MAX_OUTAGE_BACKOFF_MILLIS : MAX_BACKOFF_MILLIS;
+        return Math.min(max, INITIAL_BACKOFF_MILLIS << Math.min(failureCount - 1 + retries, 10));
     }
 
     private void backOff(long delayMillis) {

@@ -57,7 +57,8 @@ class StreamThreadFailureHandlerTest {
         failAndMeasureBackoff();
         assertThat(failAndMeasureBackoff()).isGreaterThanOrEqualTo(400);
         now.addAndGet(TimeUnit.HOURS.toMillis(1));
-        assertThat(failAndMeasureBackoff()).as("after an hour of work").isLessThan(400);
+        failAndMeasureBackoff();
+        assertThat(handler.backoffMillis(0)).as("after an hour of work").isEqualTo(100);
     }
 
     private long failAndMeasureBackoff() {

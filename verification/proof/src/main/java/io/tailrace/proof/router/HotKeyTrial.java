@@ -7,11 +7,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Measures the latency of other keys while failing rows block one key with a large backlog. */
+/** Checks that other keys overtake a key whose large backlog is blocked by failing rows, and measures their latency. */
 final class HotKeyTrial {
 
     private static final int BLOCKED_ROWS = 1_000;
@@ -19,6 +20,9 @@ final class HotKeyTrial {
 
     /** Consecutive failing rows at the head of the key. Each is retried once and then becomes a dead letter. */
     private static final int FAILING_ROWS = 2;
+
+    /** On a busy machine the retries can end before the router reaches the other keys. Each trial blocks twice as long. */
+    private static final int MAX_FAILING_ROWS = 8;
 
     private static final Duration MEASUREMENT_TIME = Duration.ofSeconds(2);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -39,18 +43,42 @@ final class HotKeyTrial {
     OtherKeysLatency measure() throws SQLException {
         // Warm-up.
         writeOtherKeys(MEASUREMENT_TIME.dividedBy(3));
-        Map<String, Long> before = writeOtherKeys(MEASUREMENT_TIME);
+        double beforeMs = p99(writeOtherKeys(MEASUREMENT_TIME));
+        for (int failingRows = FAILING_ROWS; ; failingRows *= 2) {
+            OtherKeysLatency result = blockHotKey(failingRows, beforeMs);
+            if (result.overtook() || failingRows >= MAX_FAILING_ROWS) {
+                return result;
+            }
+        }
+    }
+
+    private OtherKeysLatency blockHotKey(int failingRows, double beforeMs) throws SQLException {
         List<String> hot = new ArrayList<>();
-        for (int i = 0; i < FAILING_ROWS + BLOCKED_ROWS; i++) {
-            hot.add(events.insert(i < FAILING_ROWS ? RouterProofNames.UNROUTED : RouterProofNames.SHOP, KEY));
+        for (int i = 0; i < failingRows + BLOCKED_ROWS; i++) {
+            hot.add(events.insert(i < failingRows ? RouterProofNames.UNROUTED : RouterProofNames.SHOP, KEY));
+        }
+        // Some of these keys share the hot key's partition, where their rows lie behind its backlog.
+        List<String> behind = new ArrayList<>();
+        for (int i = 0; i < OTHER_KEYS; i++) {
+            behind.add(insertForNextKey());
         }
         events.commit();
-        Map<String, Long> during = writeOtherKeys(MEASUREMENT_TIME);
-        boolean wasBlocked = observer.latest(ObservedState.DELIVERED, hot).isEmpty()
-                && !observer.latest(ObservedState.FAILED, hot).isEmpty();
+        double duringMs = p99(writeOtherKeys(MEASUREMENT_TIME));
         // A timeout is ignored here: those rows are later counted as missing.
         observer.await(ObservedState.FINISHED, hot);
-        return new OtherKeysLatency(p99(before), p99(during), wasBlocked);
+        boolean overtook = observer.await(ObservedState.DELIVERED, behind)
+                && readNanos(behind).getMax() < readNanos(hot).getMin();
+        return new OtherKeysLatency(beforeMs, duringMs, overtook);
+    }
+
+    private LongSummaryStatistics readNanos(List<String> ids) {
+        return observer.latest(ObservedState.DELIVERED, ids).stream()
+                .mapToLong(RouterOutputRecord::readNanos)
+                .summaryStatistics();
+    }
+
+    private String insertForNextKey() throws SQLException {
+        return events.insert(RouterProofNames.SHOP, "other/" + next++ % OTHER_KEYS);
     }
 
     /** Commits single rows with rotating keys. Returns the {@link System#nanoTime} of each commit by row id. */
@@ -58,8 +86,7 @@ final class HotKeyTrial {
         Map<String, Long> committed = new HashMap<>();
         long end = System.nanoTime() + length.toNanos();
         while (System.nanoTime() - end < 0) {
-            String key = "other/" + next++ % OTHER_KEYS;
-            String id = events.insert(RouterProofNames.SHOP, key);
+            String id = insertForNextKey();
             events.commit();
             committed.put(id, System.nanoTime());
             LockSupport.parkNanos(PAUSE_NANOS);

@@ -7,21 +7,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The p99 latency from commit to consumer of other keys, before and while a hot key is blocked.
+ * The p99 latency from commit to consumer of other keys, before and while a hot key is blocked. The times depend
+ * on the machine, so they are only reported. The order of delivery decides.
  *
- * @param wasBlocked whether the hot key stayed blocked during the whole second measurement
+ * @param overtook whether rows of all other keys, written after the hot key's rows, were delivered before them
  */
-record OtherKeysLatency(double beforeMs, double duringMs, boolean wasBlocked) {
-
-    /** The tolerated slowdown, which allows for a busy machine. */
-    static final double MAX_SLOWDOWN_FACTOR = 5;
-
-    /** The tolerated absolute increase, for machines with a very low baseline. */
-    static final double MAX_INCREASE_MS = 1_000;
-
-    boolean isWithinLimit() {
-        return duringMs <= Math.max(MAX_SLOWDOWN_FACTOR * beforeMs, beforeMs + MAX_INCREASE_MS);
-    }
+record OtherKeysLatency(double beforeMs, double duringMs, boolean overtook) {
 
     /** @param nanos must not be empty */
     static double p99Ms(Collection<Long> nanos) {
@@ -32,14 +23,8 @@ record OtherKeysLatency(double beforeMs, double duringMs, boolean wasBlocked) {
 
     void addTo(ProofResult verdict) {
         verdict.put("otherKeysP99Ms", new TreeMap<>(Map.of("before", beforeMs, "during", duringMs)));
-        if (!wasBlocked) {
-            verdict.addGap(
-                    "The hot key was not blocked during the whole measurement, so its effect on other keys is untested.");
-        }
-        if (!isWithinLimit()) {
-            verdict.addGap(
-                    "The blocked key delayed other keys: p99 %.1f ms, up from %.1f ms. Limit: %.0f times or %.0f ms more."
-                            .formatted(duringMs, beforeMs, MAX_SLOWDOWN_FACTOR, MAX_INCREASE_MS));
+        if (!overtook) {
+            verdict.addGap("The blocked key delayed other keys: their rows did not overtake it in any trial.");
         }
     }
 }

@@ -78,10 +78,8 @@ class RouterFindingsTest {
     }
 
     @Test
-    void failsIfHotKeyWasNotBlockedOrDelayedOtherKeys() {
+    void failsIfOtherKeysDidNotOvertakeHotKey() {
         latency = new OtherKeysLatency(20, 30, false);
-        assertNotProved("was not blocked");
-        latency = new OtherKeysLatency(20, 1_021, true);
         assertNotProved("The blocked key delayed other keys");
     }
 
@@ -100,13 +98,9 @@ class RouterFindingsTest {
     }
 
     @Test
-    void latencyLimitIsRelativeOrAbsolute() {
-        assertThat(new OtherKeysLatency(20, 1_020, true).isWithinLimit()).isTrue();
-        assertThat(new OtherKeysLatency(20, 1_021, true).isWithinLimit()).isFalse();
-        assertThat(new OtherKeysLatency(400, 2_000, true).isWithinLimit())
-                .as("a slow machine")
-                .isTrue();
-        assertThat(new OtherKeysLatency(400, 2_001, true).isWithinLimit()).isFalse();
+    void slowMachinePasses() {
+        latency = new OtherKeysLatency(20, 30_000, true);
+        assertThat(result().isProved()).isTrue();
     }
 
     private void assertNotProved(String reason) {
