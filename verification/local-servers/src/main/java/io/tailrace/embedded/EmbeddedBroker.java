@@ -4,8 +4,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.io.Reader;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -219,7 +222,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
 
     @Override
     void startServer() {
-
+        requireUnusedData();
         try {
             if (quorum != null) {
                 controllerPort = quorum.controllerPorts().get(quorum.node() - 1);
@@ -232,6 +235,23 @@ public final class EmbeddedBroker extends EmbeddedServer {
                     "Kafka did not start on port " + port + " in " + data + ": " + BrokerAdvice.explain(e), e);
         }
         LOG.info("Kafka started on port {}, data in {}", port, data);
+    }
+
+    /** Kafka takes this lock only after its controller has written to the metadata log, which damages a running broker. */
+    private void requireUnusedData() {
+        boolean inUse;
+        try (FileChannel lock = FileChannel.open(data.resolve(".lock"), StandardOpenOption.WRITE)) {
+            inUse = lock.tryLock() == null;
+        } catch (OverlappingFileLockException byThisJvm) {
+            inUse = true;
+        } catch (IOException e) {
+            // No broker has left the file, or Kafka reports why it cannot be written.
+            inUse = false;
+        }
+        if (inUse) {
+            throw new EmbeddedStartException(
+                    "Another Kafka is using " + data + ". Stop it, or choose another directory.");
+        }
     }
 
     /**

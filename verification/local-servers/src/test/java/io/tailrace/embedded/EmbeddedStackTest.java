@@ -146,13 +146,16 @@ class EmbeddedStackTest {
     }
 
     @Test
-    void rejectsSecondBrokerOnSameDirectory() {
+    void rejectsSecondBrokerOnSameDirectory() throws Exception {
         try (EmbeddedBroker first =
                 EmbeddedBroker.builder().dataDirectory(directory).start()) {
+            Path election = directory.resolve("__cluster_metadata-0").resolve("quorum-state");
+            String before = Files.readString(election);
             assertThatThrownBy(() ->
                             EmbeddedBroker.builder().dataDirectory(directory).start())
                     .isInstanceOf(EmbeddedStartException.class)
                     .hasMessageContaining(directory.toString());
+            assertThat(election).as("the running broker's files are untouched").hasContent(before);
             assertThat(first.isRunning()).isTrue();
         }
     }
