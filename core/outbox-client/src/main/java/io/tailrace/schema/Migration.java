@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -109,6 +110,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             .map(line -> line.split("=", 2))
             .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
 
+    private static final Map<String, String> COMPUTED_CHECKSUMS = new ConcurrentHashMap<>();
+
     private static final Pattern FUNCTION = Pattern.compile("REPLACE FUNCTION \\$\\{schema}\\.(\\w+)");
 
     private static final String RECORD = """
@@ -166,7 +169,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     /** Computed before names are filled in, so it is the same in every database. */
     String checksum() {
         String released = RELEASED_CHECKSUMS.get(name());
-        return released == null ? Sha256.hex(text()) : released;
+        return released == null ? COMPUTED_CHECKSUMS.computeIfAbsent(name(), name -> Sha256.hex(text())) : released;
     }
 
     String name() {

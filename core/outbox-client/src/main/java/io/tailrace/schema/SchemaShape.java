@@ -34,9 +34,14 @@ final class SchemaShape {
     }
 
     private final Map<Element, String> definitions;
+    private final Set<String> relations;
 
     private SchemaShape(Map<Element, String> definitions) {
         this.definitions = definitions;
+        this.relations = definitions.keySet().stream()
+                .filter(element -> element.kind().equals("relation"))
+                .map(Element::relation)
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Loads the definitions that this release's migrations produce. {@code ShapeFilesTest} verifies the file. */
@@ -88,10 +93,7 @@ final class SchemaShape {
     }
 
     Set<String> relations() {
-        return definitions.keySet().stream()
-                .filter(element -> element.kind().equals("relation"))
-                .map(Element::relation)
-                .collect(Collectors.toSet());
+        return relations;
     }
 
     List<String> functions() {

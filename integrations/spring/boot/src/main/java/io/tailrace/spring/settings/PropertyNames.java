@@ -6,14 +6,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * Finds the key that a property or an environment variable names. Boot's binder cannot do that, because it drops the
- * stars in a name such as {@code billing.*}, and splits it at its dots. Stateless.
+ * stars in a name such as {@code billing.*}, and splits it at its dots. Thread-safe.
  */
 final class PropertyNames {
     static final String PREFIX = "tailrace.";
@@ -27,6 +29,9 @@ final class PropertyNames {
 
     private static final String NAME = "*";
     private static final String INDEX = "[]";
+
+    /** Each property is matched against each key. Bounded by the number of keys. */
+    private static final Map<String, Pattern> PATTERNS = new ConcurrentHashMap<>();
 
     private PropertyNames() {}
 
@@ -112,7 +117,8 @@ final class PropertyNames {
                     case INDEX -> isVariable ? "_(\\d{1,6})_?" : "\\[(\\d{1,6})]";
                     default -> (isVariable ? "_(" : "\\.(") + segment.replace("-", "[-_]?") + ")";
                 }));
-        Matcher found = Pattern.compile(pattern.toString()).matcher(name);
+        Matcher found =
+                PATTERNS.computeIfAbsent(pattern.toString(), Pattern::compile).matcher(name);
         if (!found.matches()) {
             return Optional.empty();
         }
