@@ -80,10 +80,10 @@
                 <!-- Kafka Connect's REST server is never started. deploy/packages/check runs all parts without it. -->
                 <delete dir="${stage}/lib" includes="jetty-* jersey-* hk2-* javassist-* aopalliance-* osgi-* jakarta.servlet-*"/>
                 <!-- Keeps RocksDB's native libraries for Linux and macOS on amd64 and arm64, which saves 43 MB. -->
-                <move file="${stage}/lib/rocksdbjni-${rocksdb.version}.jar" tofile="${stage}/rocksdbjni.jar"/>
-                <zip destfile="${stage}/lib/rocksdbjni-${rocksdb.version}.jar" modificationtime="01/01/2026 12:00 PM">
-                  <zipfileset src="${stage}/rocksdbjni.jar" excludes="*linux32* *ppc64le* *s390x* *riscv64* *.dll"/>
-                </zip>
+                <java sourcefile="${project.basedir}/../../cli/src/build/TrimJar.java" fork="true" failonerror="true">
+                  <arg file="${stage}/lib/rocksdbjni-${rocksdb.version}.jar"/>
+                  <arg value="*{linux32,ppc64le,s390x,riscv64,.dll}*"/>
+                </java>
                 <java classname="io.tailrace.cli.ShellFiles" classpathref="maven.runtime.classpath" fork="true" failonerror="true">
                   <arg file="${stage}/share"/>
                 </java>
