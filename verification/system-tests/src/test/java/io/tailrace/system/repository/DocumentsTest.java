@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks the manual's links, names, configuration and Java samples. */
 class DocumentsTest {
 
+    private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#]*)(?:#([^)]*))?\\)");
 
     private static final Pattern PAGE = Pattern.compile("\\b(docs/[\\w/-]+\\.md)(?:#([\\w-]+))?");
@@ -103,12 +104,15 @@ class DocumentsTest {
     @Test
     void javaSamplesCompile(@TempDir Path directory) throws IOException {
         int samples = 0;
-        for (Path document : documents()) {
-            for (MatchResult block : matches(JAVA, document)) {
-                assertThat(compileErrors(block.group(1), directory))
-                        .as("sample in %s", document)
-                        .isEmpty();
-                samples++;
+        // One file manager, because each would open all jars of the class path again.
+        try (StandardJavaFileManager files = COMPILER.getStandardFileManager(null, null, null)) {
+            for (Path document : documents()) {
+                for (MatchResult block : matches(JAVA, document)) {
+                    assertThat(compileErrors(block.group(1), directory, files))
+                            .as("sample in %s", document)
+                            .isEmpty();
+                    samples++;
+                }
             }
         }
         assertThat(samples).isPositive();
@@ -191,18 +195,16 @@ class DocumentsTest {
     }
 
     /** Compiles a sample and returns the errors. A sample is a class, or statements that may use {@code dataSource}. */
-    private static List<String> compileErrors(String sample, Path directory) throws IOException {
+    private static List<String> compileErrors(String sample, Path directory, StandardJavaFileManager files)
+            throws IOException {
         Matcher className = Pattern.compile("class (\\w+)").matcher(sample);
         String name = className.find() ? className.group(1) : "Sample";
         Path source = directory.resolve(name + ".java");
         Files.writeString(source, className.reset().find() ? sample : asClass(sample));
         DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
-        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
-        try (StandardJavaFileManager files = compiler.getStandardFileManager(found, null, null)) {
-            List<String> options = List.of("-proc:none", "--release", "17", "-d", directory.toString());
-            compiler.getTask(null, files, found, options, null, files.getJavaFileObjects(source))
-                    .call();
-        }
+        List<String> options = List.of("-proc:none", "--release", "17", "-d", directory.toString());
+        COMPILER.getTask(null, files, found, options, null, files.getJavaFileObjects(source))
+                .call();
         return found.getDiagnostics().stream()
                 .filter(diagnostic -> diagnostic.getKind() == Diagnostic.Kind.ERROR)
                 .map(Object::toString)

@@ -1,23 +1,19 @@
 package io.tailrace.system.repository;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Checks that Kafka clients are created in one class, so that none lacks a setting that the guarantees depend on. */
 class KafkaClientsRuleTest {
 
-    private static final JavaClasses PRODUCT = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .withImportOption(
-                    location -> !location.toString().matches(".*io/tailrace/(testkit|embedded|proof|benchmarks)/.*"))
-            .importPackages("io.tailrace");
+    private static final JavaClasses PRODUCT = ProductClasses.ALL.that(resideOutsideOfPackages(
+            "io.tailrace.testkit..", "io.tailrace.embedded..", "io.tailrace.proof..", "io.tailrace.benchmarks.."));
 
     @Test
     void kafkaClientsAreCreatedInOneClass() {
