@@ -64,9 +64,11 @@
     <module.name/>
     <!-- Fits an embedded broker and the code under test. PostgreSQL runs in a separate process. -->
     <test.heap>768m</test.heap>
-    <!-- Parallel test JVMs per module. More can help, because tests mostly wait for leases and server restarts. -->
+    <!-- Parallel test JVMs per module. Each starts its own servers, so more help only while the processor idles. -->
     <test.forks>1</test.forks>
-    <!-- Further JVM options for tests; .ci/run sets those that depend on the machine. -->
+    <!-- The same for the profiles ci and long, whose tests mostly wait for leases and server restarts. -->
+    <test.forks.slow>${test.forks}</test.forks.slow>
+    <!-- Further JVM options for tests. -->
     <test.options/>
     <!-- Excluded test tags; see the profiles ci and long. -->
     <test.excluded>ci,long</test.excluded>
@@ -121,10 +123,6 @@
     <junit.version>5.14.4</junit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
-    <!-- Static analysis and formatting: the newest versions that work together on JDK 17 -->
-    <!-- 2.43 needs a newer JDK to run. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.13.8</nullaway.version>
     <!-- google-java-format from 1.29 on needs JDK 21 to run; this one does not. -->
     <palantir-java-format.version>2.101.0</palantir-java-format.version>
   </properties>
@@ -688,8 +686,10 @@
             <runOrder>alphabetical</runOrder>
             <!-- Test JVMs are too short-lived to benefit from the C2 compiler, and spend much time loading classes.
                  The processes of the proofs and the demo still verify bytecode.
-                 Without C2, the default code cache has only 48 MiB. ChildJvm passes the -XX options on. -->
-            <argLine>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${test.options}</argLine>
+                 Without C2, the default code cache has only 48 MiB. Huge pages save page faults, which are slow in
+                 virtual machines; the options around that one silence a system without them.
+                 ChildJvm passes on all options but the heap's. -->
+            <argLine>-Xms${test.heap} -Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off ${test.options}</argLine>
             <includes>
               <include>**/*Test.java</include>
             </includes>
@@ -784,8 +784,9 @@
           <java>
             <includes>
               <include>src/*/java/**/*.java</include>
-              <!-- Matches in the root project. The examples are not modules. -->
+              <!-- Matches in the root project. Neither the examples nor the linter inherit from it. -->
               <include>examples/*/src/*/java/**/*.java</include>
+              <include>verification/linter/src/*/java/**/*.java</include>
             </includes>
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>
@@ -956,6 +957,7 @@
     <profile>
       <id>ci</id>
       <properties>
+        <forkCount>${test.forks.slow}</forkCount>
         <test.excluded>long</test.excluded>
         <test.servers>true</test.servers>
       </properties>
@@ -973,6 +975,7 @@
     <profile>
       <id>long</id>
       <properties>
+        <forkCount>${test.forks.slow}</forkCount>
         <test.long>true</test.long>
         <test.excluded>none</test.excluded>
         <test.servers>true</test.servers>
@@ -1014,32 +1017,35 @@
           <name>!quick</name>
         </property>
       </activation>
+      <modules>
+        <module>verification/linter</module>
+      </modules>
       <build>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
+              <compilerId>javac-with-linters</compilerId>
+              <proc>none</proc>
               <compilerArgs>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <!-- On JDK 17, NullAway needs this flag to read type-use annotations from class files. -->
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xplugin:ErrorProne -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tailrace -XepOpt:NullAway:JSpecifyMode=true</arg>
+                <arg>-Xep:MissingSummary:OFF</arg>
+                <arg>-Xep:NullAway:ERROR</arg>
+                <arg>-XepOpt:NullAway:AnnotatedPackages=io.tailrace</arg>
+                <arg>-XepOpt:NullAway:JSpecifyMode=true</arg>
               </compilerArgs>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${errorprone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
-                </path>
-              </annotationProcessorPaths>
             </configuration>
+            <dependencies>
+              <dependency>
+                <groupId>io.tailrace</groupId>
+                <artifactId>linter</artifactId>
+                <version>1-SNAPSHOT</version>
+              </dependency>
+            </dependencies>
           </plugin>
         </plugins>
       </build>

@@ -16,7 +16,8 @@
 
   <properties>
     <!-- This module is built when most others have finished. -->
-    <test.forks>3</test.forks>
+    <test.forks>2</test.forks>
+    <test.forks.slow>3</test.forks.slow>
     <publish.skip>true</publish.skip>
   </properties>
 

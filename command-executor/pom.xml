@@ -16,7 +16,8 @@
 
   <properties>
     <!-- The slowest module before the proofs. Many of its tests wait for leases and rebalances. -->
-    <test.forks>3</test.forks>
+    <test.forks>2</test.forks>
+    <test.forks.slow>3</test.forks.slow>
     <module.name>io.tailrace.executor</module.name>
   </properties>
 

@@ -18,7 +18,7 @@
   </description>
 
   <properties>
-    <test.forks>2</test.forks>
+    <test.forks.slow>2</test.forks.slow>
     <module.name>io.tailrace.router</module.name>
   </properties>
 

@@ -16,7 +16,7 @@
   <description>The operator functions behind the command line: dead letters, commands, status and upkeep.</description>
 
   <properties>
-    <test.forks>2</test.forks>
+    <test.forks.slow>2</test.forks.slow>
     <module.name>io.tailrace.operations</module.name>
   </properties>
 

@@ -17,7 +17,8 @@
 
   <properties>
     <!-- This module is built when most others have finished. -->
-    <test.forks>3</test.forks>
+    <test.forks>2</test.forks>
+    <test.forks.slow>3</test.forks.slow>
     <!-- This module has only tests, which use the transitive dependencies of cli. -->
     <analyze.skip>true</analyze.skip>
     <publish.skip>true</publish.skip>

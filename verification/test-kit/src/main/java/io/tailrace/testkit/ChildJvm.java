@@ -13,7 +13,7 @@ public final class ChildJvm extends JavaProcess {
 
     /** The options that the root pom gives to this JVM for a quick start. */
     public static final List<String> QUICK_START = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-            .filter(option -> option.startsWith("-XX:"))
+            .filter(option -> option.startsWith("-XX:") || option.startsWith("-Xlog:"))
             .toList();
 
     private ChildJvm(String mainClass, String classPath, List<String> command) {
