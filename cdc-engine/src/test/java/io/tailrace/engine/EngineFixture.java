@@ -24,6 +24,7 @@ import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;
@@ -86,6 +87,7 @@ final class EngineFixture implements AutoCloseable {
 
     /** Creates tables, publication, slot and source row, like {@code tailrace db migrate}. */
     static void migrate(Stack stack) throws SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         migrate(stack, TableNames.DEFAULT);
     }
 

@@ -21,6 +21,7 @@ import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -57,8 +58,10 @@ final class ExecutorFixture implements AutoCloseable {
     private final KafkaProducer<byte[], byte[]> router;
     private final List<AutoCloseable> opened = new ArrayList<>();
     private boolean sendAsync;
+    private @Nullable Connection observer;
 
     private ExecutorFixture(Stack stack, ExecutorConfig executor) throws SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         this.stack = stack;
         this.config = ExecutorTestConfigs.of(
                 stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers(), executor);
@@ -274,11 +277,18 @@ final class ExecutorFixture implements AutoCloseable {
         return stack.reader().read(config.topicNames().retry(Topics.COMMANDS));
     }
 
+    /** Returns the session for queries. It is kept, because a new one for each poll would occupy half a core. */
+    private synchronized Connection observer() throws SQLException {
+        if (observer == null || !observer.isValid(0)) {
+            observer = stack.connect();
+        }
+        return observer;
+    }
+
     /** Returns a command's columns as text, by name. */
     Map<String, @Nullable String> row(UUID id) throws SQLException {
-        try (Connection connection = stack.connect();
-                PreparedStatement select =
-                        connection.prepareStatement("SELECT * FROM tailrace.internal_command WHERE id = ?")) {
+        try (PreparedStatement select =
+                observer().prepareStatement("SELECT * FROM tailrace.internal_command WHERE id = ?")) {
             select.setObject(1, id);
             try (ResultSet rows = select.executeQuery()) {
                 rows.next();
@@ -322,8 +332,7 @@ final class ExecutorFixture implements AutoCloseable {
     }
 
     long count(String sql) throws SQLException {
-        try (Connection connection = stack.connect();
-                PreparedStatement select = connection.prepareStatement(sql);
+        try (PreparedStatement select = observer().prepareStatement(sql);
                 ResultSet row = select.executeQuery()) {
             row.next();
             return row.getLong(1);
@@ -336,9 +345,8 @@ final class ExecutorFixture implements AutoCloseable {
 
     /** Returns the ids of a key's commands, in the order of their effects. */
     List<String> effectsOf(String key) throws SQLException {
-        try (Connection connection = stack.connect();
-                PreparedStatement select =
-                        connection.prepareStatement("SELECT command::text FROM effect WHERE key = ? ORDER BY n")) {
+        try (PreparedStatement select =
+                observer().prepareStatement("SELECT command::text FROM effect WHERE key = ? ORDER BY n")) {
             select.setString(1, key);
             try (ResultSet rows = select.executeQuery()) {
                 List<String> all = new ArrayList<>();
@@ -388,5 +396,8 @@ final class ExecutorFixture implements AutoCloseable {
             part.close();
         }
         router.close(Duration.ofSeconds(1));
+        if (observer != null) {
+            observer.close();
+        }
     }
 }

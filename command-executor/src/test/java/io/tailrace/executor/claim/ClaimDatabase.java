@@ -4,6 +4,7 @@ import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
@@ -15,6 +16,9 @@ final class ClaimDatabase {
     private ClaimDatabase() {}
 
     static void migrate(Stack stack, Scope scope) throws SQLException {
+        if (scope == Scope.ALL) {
+            stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
+        }
         try (Connection connection = stack.connect()) {
             Schema.migrate(
                     connection,

@@ -9,6 +9,7 @@ import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.executor.claim.ScrubTable.RowReference;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -42,6 +43,7 @@ class ScrubTableTest {
     @BeforeEach
     void migrate(Stack given) throws SQLException {
         stack = given;
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         connection = stack.connect();
         Schema.migrate(
                 connection,

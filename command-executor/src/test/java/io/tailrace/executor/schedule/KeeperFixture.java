@@ -14,6 +14,7 @@ import io.tailrace.postgres.Sessions;
 import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
@@ -41,6 +42,7 @@ abstract class KeeperFixture {
     @BeforeEach
     void migrate(Stack given) throws SQLException {
         stack = given;
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         TailraceConfig config = ExecutorTestConfigs.of(
                 stack.namespace(),
                 stack.postgres().port(),

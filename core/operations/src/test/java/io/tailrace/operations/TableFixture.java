@@ -4,6 +4,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
@@ -34,6 +35,7 @@ public final class TableFixture {
     }
 
     public static TableFixture on(Stack stack) throws SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         TailraceConfig config = DeadLetterFixture.config(
                 stack.namespace(),
                 stack.bootstrapServers(),

@@ -4,6 +4,7 @@ import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.Stack;
 import java.lang.reflect.InvocationTargetException;
@@ -26,6 +27,7 @@ final class ClientTestDatabase {
     private ClientTestDatabase() {}
 
     static void migrate(Stack stack, String... roles) throws SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         migrate(stack, TableNames.DEFAULT, roles);
     }
 

@@ -27,7 +27,7 @@ class ForeignPublicationsTest {
 
     @Test
     void migrationSetsReplicaIdentityOnNewPartition(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute(
                 "CREATE PUBLICATION other FOR TABLES IN SCHEMA tailrace WITH (publish_via_partition_root = true)",
                 "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
@@ -49,7 +49,7 @@ class ForeignPublicationsTest {
 
     @Test
     void reportsColumnListOnlyIfItBlocksChanges(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute(
                 "CREATE PUBLICATION inserts FOR TABLE tailrace.outbox (id) WITH (publish = 'insert')",
                 "CREATE PUBLICATION keyed FOR TABLE tailrace.delivery (subscription, event_id) WHERE (subscription = 'a')",

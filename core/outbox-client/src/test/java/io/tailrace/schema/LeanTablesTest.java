@@ -84,7 +84,7 @@ class LeanTablesTest {
 
     @Test
     void completingAndPurgingWriteNoPayloadAndCallNoTrigger(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute("""
                 INSERT INTO tailrace.internal_command (command_name, payload)
                 SELECT 'a', json_agg(gen_random_uuid()) FROM generate_series(1, 5000)""");
@@ -102,7 +102,7 @@ class LeanTablesTest {
 
     @Test
     void checkReportsAndMigrationRepairsEachWayAroundATrigger(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         try (Connection connection = stack.connect()) {
             Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
         }
@@ -121,7 +121,7 @@ class LeanTablesTest {
 
     @Test
     void migrationRestoresTheFullIdentityWhereTheIndexCannotServe(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         for (String change :
                 List.of("CREATE PUBLICATION other FOR TABLE tailrace.internal_command WHERE (tenant_id = 'a')", """
                 ALTER PUBLICATION other SET TABLE tailrace.internal_command;
@@ -158,7 +158,7 @@ class LeanTablesTest {
 
     @Test
     void insertFailsWhileALimitedColumnIsRenamed(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute("ALTER TABLE tailrace.outbox RENAME event_name TO other");
 
         assertThatThrownBy(() -> stack.execute("INSERT INTO tailrace.outbox (other) VALUES ('a.b')"))

@@ -92,7 +92,7 @@ class MigrateTest {
 
     @Test
     void warnsAboutSlotWithoutFailover(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         try (Connection connection = stack.connect()) {
             assertThat(Schema.notices(connection, TableNames.DEFAULT)).isEmpty();
         }
@@ -135,7 +135,7 @@ class MigrateTest {
 
     @Test
     void adoptsSlotOfInterruptedMigration(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         // Simulates a crash between creating the slot and writing the source row.
         stack.execute("DELETE FROM tailrace.source");
 
@@ -144,7 +144,7 @@ class MigrateTest {
 
     @Test
     void doesNotRecreateDroppedSlot(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute("SELECT pg_drop_replication_slot('"
                 + SchemaTestDatabase.ownership(stack).slot() + "')");
 
@@ -155,7 +155,7 @@ class MigrateTest {
 
     @Test
     void rejectsRowsOlderThanSlot(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute("DELETE FROM tailrace.source", "INSERT INTO tailrace.outbox (event_name) VALUES ('shop.opened')");
 
         assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack))
@@ -165,7 +165,7 @@ class MigrateTest {
 
     @Test
     void rejectsDifferentOwner(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         Ownership owner = SchemaTestDatabase.ownership(stack);
         try (Connection connection = stack.connect()) {
             assertThatThrownBy(() -> Schema.migrate(
@@ -216,7 +216,7 @@ class MigrateTest {
 
     @Test
     void rejectsChecksumMismatch(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute("UPDATE tailrace.schema_version SET checksum = 'x' WHERE description = 'tables'");
 
         assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack))
@@ -271,7 +271,7 @@ class MigrateTest {
 
     @Test
     void reportsEverySchemaDrift(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             for (Map.Entry<String, String> drift : DRIFTS.entrySet()) {
@@ -293,7 +293,7 @@ class MigrateTest {
 
     @Test
     void migrationRejectsSchemaDrift(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute("ALTER TABLE tailrace.delivery SET UNLOGGED");
         assertThatThrownBy(() -> SchemaTestDatabase.migrate(stack)).isInstanceOf(StartRefused.class);
         stack.execute(
@@ -307,7 +307,7 @@ class MigrateTest {
 
     @Test
     void acceptsAdditionalObjects(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute(
                 "ALTER TABLE tailrace.outbox ADD COLUMN note text, ADD COLUMN n int NOT NULL DEFAULT 0",
                 "CREATE INDEX ON tailrace.outbox (note)",
@@ -320,7 +320,7 @@ class MigrateTest {
 
     @Test
     void warnsAboutRowLevelSecurity(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         stack.execute("ALTER TABLE tailrace.internal_command ENABLE ROW LEVEL SECURITY");
 
         assertThat(SchemaTestDatabase.migrate(stack).notes())

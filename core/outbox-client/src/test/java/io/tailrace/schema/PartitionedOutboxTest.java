@@ -61,7 +61,7 @@ class PartitionedOutboxTest {
     /** Moving a row to another partition would publish it again. */
     @Test
     void addingPartitionRequiresNoRowMoves(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         try (Connection connection = stack.connect()) {
             SchemaJdbc.run(
                     connection,
@@ -84,7 +84,7 @@ class PartitionedOutboxTest {
 
     @Test
     void refusesUpdateThatMovesRow(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         try (Connection connection = stack.connect()) {
             SchemaJdbc.run(connection, "INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
             Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
@@ -103,7 +103,7 @@ class PartitionedOutboxTest {
 
     @Test
     void emptyOutboxAcceptsPartitionForAnyRange(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         try (Connection connection = stack.connect()) {
             Schema.partitionOutbox(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack));
             SchemaJdbc.run(
@@ -115,7 +115,7 @@ class PartitionedOutboxTest {
 
     @Test
     void outboxWithFutureRowsBecomesDefaultPartition(Stack stack) throws Exception {
-        SchemaTestDatabase.migrate(stack);
+        SchemaTestDatabase.migrateQuickly(stack);
         try (Connection connection = stack.connect()) {
             SchemaJdbc.run(
                     connection,

@@ -19,6 +19,12 @@ final class SchemaTestDatabase {
         return Ownership.of(new Namespace(stack.namespace()), stack.database());
     }
 
+    /** Migrates from a template. For tests of the schema, as opposed to tests of its migration. */
+    static void migrateQuickly(Stack stack) throws SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
+        migrate(stack);
+    }
+
     static MigrationReport migrate(Stack stack) throws SQLException {
         return migrate(stack, TableNames.DEFAULT, Scope.ALL);
     }

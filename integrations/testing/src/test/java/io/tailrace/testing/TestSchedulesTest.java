@@ -13,6 +13,7 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -116,6 +117,7 @@ class TestSchedulesTest {
     }
 
     private static Connection open(Stack stack) throws SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         Connection connection = stack.connect();
         Schema.migrate(
                 connection,

@@ -39,6 +39,9 @@ public interface KafkaServer extends AutoCloseable {
                         .setting("transaction.abort.timed.out.transaction.cleanup.interval.ms", "500")
                         // Let tests detect a killed group member sooner than the default minimum of 6 s.
                         .setting("group.min.session.timeout.ms", "1000")
+                        // The broker would register JMX beans for each of the tests' many clients and partitions.
+                        .setting("metric.reporters", "")
+                        .setting("metrics.jmx.exclude", ".*")
                         // Allow everything until a test adds an ACL: see Stack#forbidWrites.
                         .setting("authorizer.class.name", AUTHORIZER)
                         .setting("allow.everyone.if.no.acl.found", "true")

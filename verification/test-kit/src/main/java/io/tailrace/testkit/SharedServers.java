@@ -1,6 +1,11 @@
 package io.tailrace.testkit;
 
 import io.tailrace.embedded.EmbeddedPostgres;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** One PostgreSQL and one broker for all tests of this JVM, each started when the first test asks for it. */
@@ -10,6 +15,7 @@ final class SharedServers {
 
     private @Nullable EmbeddedPostgres postgres;
     private @Nullable KafkaServer kafka;
+    private final Map<Class<?>, String> templates = new HashMap<>();
 
     private SharedServers() {}
 
@@ -20,7 +26,8 @@ final class SharedServers {
     synchronized EmbeddedPostgres postgres() {
         EmbeddedPostgres server = postgres;
         if (server == null) {
-            server = EmbeddedPostgres.builder().start();
+            // Tests kill the server but not the machine, so what it has written survives without a flush to the disk.
+            server = EmbeddedPostgres.builder().setting("fsync", "off").start();
             postgres = server;
         }
         return server;
@@ -33,6 +40,20 @@ final class SharedServers {
             kafka = server;
         }
         return server;
+    }
+
+    /** Returns the name of the database that holds the template, which the first call fills. */
+    synchronized String databaseOf(Stack.Template template) throws SQLException {
+        String name = templates.get(template.getClass());
+        if (name == null) {
+            name = "template_" + templates.size();
+            postgres().createDatabase(name);
+            try (Connection connection = DriverManager.getConnection(postgres().jdbcUrl(name))) {
+                template.fill(connection);
+            }
+            templates.put(template.getClass(), name);
+        }
+        return name;
     }
 
     /** Restarts any server that a failed test left stopped. */

@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class Stack {
 
     private static final AtomicInteger COUNT = new AtomicInteger();
+    private static final String EMPTY_TEMPLATE = "template1";
 
     private final String namespace;
     private @Nullable String database;
@@ -66,23 +67,43 @@ public final class Stack {
         return SharedServers.instance().kafka();
     }
 
+    /** Fills a database that many tests start from. It runs once per JVM, so it must not depend on the test. */
+    public interface Template {
+        void fill(Connection connection) throws SQLException;
+    }
+
+    /**
+     * Creates this test's database as a copy of a template, which is much quicker than filling it. Does nothing if the
+     * test has already used its database, so a step that completes any database must follow, such as a migration.
+     */
+    public synchronized void startFrom(Template template) throws SQLException {
+        if (database == null) {
+            database = createDatabase(namespace, SharedServers.instance().databaseOf(template));
+        }
+    }
+
     /** Name of this test's database. */
     public synchronized String database() {
-        String name = database;
-        if (name == null) {
-            name = namespace;
-            postgresUsed = true;
-            postgres().createDatabase(name);
-            database = name;
+        if (database == null) {
+            database = createDatabase(namespace, EMPTY_TEMPLATE);
         }
-        return name;
+        return database;
     }
 
     /** Creates an additional empty database, which is dropped after the test. */
     public synchronized String anotherDatabase(String suffix) {
-        String name = namespace + "_" + suffix;
+        return createDatabase(namespace + "_" + suffix, EMPTY_TEMPLATE);
+    }
+
+    private String createDatabase(String name, String template) {
         postgresUsed = true;
-        postgres().createDatabase(name);
+        try {
+            // The default strategy writes each page to the WAL too.
+            new SqlRunner(postgres().jdbcUrl())
+                    .execute("CREATE DATABASE \"%s\" TEMPLATE %s STRATEGY FILE_COPY".formatted(name, template));
+        } catch (SQLException e) {
+            throw new IllegalStateException("Cannot create database " + name, e);
+        }
         return name;
     }
 
@@ -138,7 +159,11 @@ public final class Stack {
 
     /** A new administrative client; the caller closes it. */
     public Admin admin() {
-        return Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers()));
+        return Admin.create(Map.of(
+                AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
+                bootstrapServers(),
+                AdminClientConfig.METRIC_REPORTER_CLASSES_CONFIG,
+                ""));
     }
 
     /** Denies all writes to a topic, given by its full name, until {@link #allowWrites}. Other operations stay allowed. */
@@ -169,10 +194,14 @@ public final class Stack {
     /** This test's topics, sorted. */
     public Set<String> topics() {
         try (Admin admin = admin()) {
-            return topicNames(admin).stream()
-                    .filter(topic -> topic.startsWith(namespace + "."))
-                    .collect(Collectors.toCollection(TreeSet::new));
+            return topics(admin);
         }
+    }
+
+    private Set<String> topics(Admin admin) {
+        return topicNames(admin).stream()
+                .filter(topic -> topic.startsWith(namespace + "."))
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     void cleanUp() throws SQLException {
@@ -218,8 +247,8 @@ public final class Stack {
     }
 
     private void deleteTopics() {
-        Set<String> testTopics = topics();
         try (Admin admin = admin()) {
+            Set<String> testTopics = topics(admin);
             await("delete topics " + testTopics, admin.deleteTopics(testTopics).all());
         }
     }

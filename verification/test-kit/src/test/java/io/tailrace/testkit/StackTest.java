@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -23,6 +24,7 @@ class StackTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Set<String> NAMESPACES = new HashSet<>();
+    private static final AtomicInteger FILLS = new AtomicInteger();
 
     /** The second repetition checks that the first one's leftovers were removed. */
     @RepeatedTest(2)
@@ -33,8 +35,8 @@ class StackTest {
                 var left = connection
                         .createStatement()
                         .executeQuery("SELECT (SELECT count(*) FROM pg_replication_slots)"
-                                + " + (SELECT count(*) FROM pg_database WHERE datname ~ '^t' AND datname <> 'template0'"
-                                + " AND datname <> 'template1' AND datname <> current_database())")) {
+                                + " + (SELECT count(*) FROM pg_database WHERE datname ~ '^t' AND datname !~ '^template'"
+                                + " AND datname <> current_database())")) {
             left.next();
             assertThat(left.getInt(1)).isZero();
         }
@@ -45,6 +47,15 @@ class StackTest {
         stack.createTopic("left", 2);
         // Left open on purpose: cleanup must still drop the database.
         stack.connect().createStatement().execute("BEGIN; INSERT INTO only_here VALUES (1)");
+    }
+
+    @RepeatedTest(2)
+    void templateIsFilledOnceAndEachTestChangesItsOwnCopy(Stack stack) throws Exception {
+        stack.startFrom(connection ->
+                SqlRunner.execute(connection, "CREATE TABLE filled AS SELECT " + FILLS.incrementAndGet() + " AS n"));
+        stack.execute("UPDATE filled SET n = n + 10");
+        assertThat(new SqlRunner(stack.jdbcUrl()).number("SELECT n FROM filled"))
+                .isEqualTo(11);
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -130,6 +131,7 @@ class TailraceTemplateTest {
     }
 
     static void migrate(Stack stack, String... roles) throws SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         migrate(stack, TableNames.DEFAULT, roles);
     }
 

@@ -10,6 +10,7 @@ import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -167,6 +168,7 @@ class OutboxListenerTest {
     }
 
     private ApplicationContextRunner withDatabase(Stack stack) throws SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         try (var connection = stack.connect()) {
             var ownership = Ownership.of(new Namespace(stack.namespace()), stack.database());
             Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, ownership, List.of());

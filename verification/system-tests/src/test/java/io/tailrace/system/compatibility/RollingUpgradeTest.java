@@ -3,6 +3,7 @@ package io.tailrace.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.PipelineSettings;
@@ -46,7 +47,7 @@ class RollingUpgradeTest {
 
     @Test
     void eachPartCanBeUpgradedAndDowngraded(Stack stack) throws Exception {
-        TestApplication app = TestApplication.create(stack);
+        TestApplication app = TestApplication.create(new SqlRunner(stack.jdbcUrl()));
         Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
         Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
         Path config = Files.writeString(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.system.fixture.BackgroundWriters;
 import io.tailrace.system.fixture.EffectHandler;
 import io.tailrace.system.fixture.RepositoryFiles;
@@ -58,7 +59,7 @@ class PodReplacementTest {
     @BeforeEach
     void migrate(Stack given) throws Exception {
         stack = given;
-        app = TestApplication.create(stack);
+        app = TestApplication.create(new SqlRunner(stack.jdbcUrl()));
         files = Map.of(
                 "configMap", Map.of("tailrace.yml", configuration()),
                 "secret", Map.of("username", "postgres", "password", "unused"));

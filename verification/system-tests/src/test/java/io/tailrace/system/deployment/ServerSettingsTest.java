@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.embedded.LocalPorts;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
@@ -226,7 +227,7 @@ class ServerSettingsTest {
     }
 
     private static TestPipeline pipelineWithUnusualDefaults(Stack stack) throws SQLException {
-        TestApplication.create(stack);
+        TestApplication.create(new SqlRunner(stack.jdbcUrl()));
         String role = stack.namespace();
         stack.execute(
                 "CREATE ROLE " + role + " LOGIN SUPERUSER",
