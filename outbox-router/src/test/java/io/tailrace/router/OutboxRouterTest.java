@@ -59,10 +59,14 @@ class OutboxRouterTest {
         try (router;
                 RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             awaitReady(router);
-            Instant due = clock.instant().plusSeconds(2);
             List<CommitHistory.Row> rows = new ArrayList<>(List.of(new CommitHistory.Row("first", null)));
             raw.inTransaction(() -> raw.event("first", "sales.order-placed", null));
-            awaitCount(stack, 1, ns + ".events.sales");
+            // The first row waits, by the router's clock, until its topic is created.
+            await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
+                clock.advance(Duration.ofMillis(100));
+                return !stack.reader().read(ns + ".events.sales").isEmpty();
+            });
+            Instant due = clock.instant().plusSeconds(2);
             raw.inTransaction(() -> {
                 raw.event("poison", "stock.counted", "k0");
                 raw.command("scheduled", "k0", due);

@@ -54,11 +54,11 @@ class InputLimitsTest {
     @Test
     void rejectsRowTooLargeToCapture(Stack stack) throws Exception {
         SchemaTestDatabase.migrate(stack);
-        String large = "convert_to(repeat('x', 40000000), 'UTF8')";
+        String large = "convert_to(repeat(repeat('x', 1000), 40000), 'UTF8')";
         try (Connection connection = stack.connect()) {
             for (String insert : List.of(
                     "outbox (event_name, payload_binary) VALUES ('a.b', " + large + ")",
-                    "outbox (event_name) VALUES (repeat('x', 70000000))",
+                    "outbox (event_name) VALUES (repeat(repeat('x', 1000), 70000))",
                     "internal_command (command_name, payload_binary) VALUES ('a', " + large + ")")) {
                 assertThatThrownBy(() -> SchemaJdbc.run(connection, "INSERT INTO tailrace." + insert))
                         .as(insert)

@@ -207,7 +207,7 @@ class RowRulesTest {
 
     /** Rows at the size limit and above it. They are few, because each takes a moment. */
     private static List<String> largeOutcomes(Connection connection) throws SQLException {
-        String large = "repeat('x', 33554432)::bytea";
+        String large = "convert_to(repeat(repeat('x', 1024), 32768), 'UTF8')";
         String command =
                 "INSERT INTO tailrace.internal_command (command_name, payload_binary%s) VALUES ('a', " + large + "%s);";
         List<String> outcomes = new ArrayList<>();
