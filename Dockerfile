@@ -4,11 +4,11 @@
 FROM --platform=$BUILDPLATFORM maven:3-eclipse-temurin-17 AS build
 WORKDIR /src
 COPY . .
-# Stages the jars of the main package, which has no embedded servers, and skips the archives.
+# Stages the jars of the main package, which has no embedded servers, and skips the manual and the archives.
 # -Dquick skips the format check and static analysis, which `mvn verify` runs.
 RUN --mount=type=cache,target=/root/.m2 \
     mvn -B -q -Dquick -Dmaven.test.skip=true -Pdistribution -pl deploy/packages -am \
-        -Dassembly.skipAssembly -Djdeb.skip -Dservers.deb.skip=true package \
+        -Ddocuments.skip -Dassembly.skipAssembly -Djdeb.skip -Dservers.deb.skip=true package \
  && mv deploy/packages/target/stage/lib /third-party \
  && cli=$(echo /third-party/cli-*.jar) \
  && mkdir /own \
@@ -23,6 +23,7 @@ RUN useradd --system --uid 10001 --gid 0 --no-create-home --home-dir /home/tailr
  && mkdir -p /opt/tailrace/handlers \
  && echo MaxRAMPercentage=50 >/opt/tailrace/jvm.flags
 COPY --chmod=755 deploy/ready.sh /opt/tailrace/bin/ready
+COPY --chmod=755 deploy/tailrace.sh /usr/local/bin/tailrace
 # Third-party jars rarely change, so most upgrades transfer only the small last layer.
 COPY --from=build /third-party /opt/tailrace/lib
 COPY --from=build /own /opt/tailrace/lib

@@ -24,6 +24,8 @@
     <servers.name>tailrace-servers-${project.version}-${servers.os}-${servers.arch}</servers.name>
     <package.name>tailrace-${project.version}</package.name>
     <stage>${project.build.directory}/stage</stage>
+    <!-- The Dockerfile sets this, because the image has no manual or completions, and its context lacks the pages. -->
+    <documents.skip>false</documents.skip>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -56,7 +58,7 @@
         <version>3.1.0</version>
         <executions>
           <execution>
-            <id>stage</id>
+            <id>stage-jars</id>
             <phase>prepare-package</phase>
             <goals>
               <goal>run</goal>
@@ -84,6 +86,18 @@
                 <zip destfile="${stage}/lib/rocksdbjni-${rocksdb.version}.jar" modificationtime="01/01/2026 12:00 PM">
                   <zipfileset src="${stage}/rocksdbjni.jar" excludes="*linux32* *ppc64le* *s390x* *riscv64* *.dll"/>
                 </zip>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <id>stage-documents</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <skip>${documents.skip}</skip>
+              <target>
                 <java classname="io.tailrace.cli.ShellFiles" classpathref="maven.runtime.classpath" fork="true" failonerror="true">
                   <arg file="${stage}/share"/>
                 </java>
