@@ -68,8 +68,8 @@
     <test.forks>1</test.forks>
     <!-- Further JVM options for tests; .ci/run sets those that depend on the machine. -->
     <test.options/>
-    <!-- Excluded test tags; see the profiles ci and long. -->
-    <test.excluded>ci,long</test.excluded>
+    <!-- Excluded test tags; see the profiles ci, long and containers. -->
+    <test.excluded>ci,long,containers</test.excluded>
     <!-- Whether `mvn test` also runs the tests that start servers. `mvn verify` always does. -->
     <test.servers>false</test.servers>
     <!-- Surefire reads these two when it starts, so the profile without-servers can still change them. -->
@@ -956,7 +956,7 @@
     <profile>
       <id>ci</id>
       <properties>
-        <test.excluded>long</test.excluded>
+        <test.excluded>long,containers</test.excluded>
         <test.servers>true</test.servers>
       </properties>
     </profile>
@@ -974,9 +974,31 @@
       <id>long</id>
       <properties>
         <test.long>true</test.long>
-        <test.excluded>none</test.excluded>
+        <test.excluded>containers</test.excluded>
         <test.servers>true</test.servers>
       </properties>
+    </profile>
+
+    <!-- -Pcontainers: runs the tests' shared broker in a container, and adds the tests that need a container engine -->
+    <profile>
+      <id>containers</id>
+      <properties>
+        <test.excluded>ci,long</test.excluded>
+        <test.servers>true</test.servers>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <tailrace.test.kafka>testcontainers</tailrace.test.kafka>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- -Phouses: tests only the server setups of docs/proof.md; -Dhouses=rds,pooled selects some -->
@@ -985,7 +1007,7 @@
       <properties>
         <houses>all</houses>
         <test>SetupsTest</test>
-        <test.excluded>none</test.excluded>
+        <test.excluded>containers</test.excluded>
         <test.servers>true</test.servers>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>

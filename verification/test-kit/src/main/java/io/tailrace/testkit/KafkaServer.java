@@ -1,6 +1,7 @@
 package io.tailrace.testkit;
 
 import io.tailrace.embedded.EmbeddedBroker;
+import java.time.Duration;
 import org.junit.jupiter.api.Assumptions;
 import org.testcontainers.kafka.KafkaContainer;
 import org.testcontainers.utility.DockerImageName;
@@ -8,7 +9,7 @@ import org.testcontainers.utility.DockerImageName;
 /** The broker that the tests of one JVM share. */
 public interface KafkaServer extends AutoCloseable {
 
-    /** {@code in-process} (the default) or {@code testcontainers}, which needs a Docker engine. */
+    /** {@code in-process} (the default) or {@code testcontainers}, which the Maven profile {@code containers} sets. */
     String KIND_PROPERTY = "tailrace.test.kafka";
 
     /** The system property that overrides the container image. */
@@ -92,7 +93,9 @@ public interface KafkaServer extends AutoCloseable {
                     .withEnv("KAFKA_GROUP_MIN_SESSION_TIMEOUT_MS", "1000")
                     .withEnv("KAFKA_AUTHORIZER_CLASS_NAME", AUTHORIZER)
                     .withEnv("KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND", "true")
-                    .withEnv("KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS", "0");
+                    .withEnv("KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS", "0")
+                    // The default of one minute is too short on a busy machine.
+                    .withStartupTimeout(Duration.ofMinutes(5));
             container.start();
             return new Container(container);
         }
@@ -105,7 +108,7 @@ public interface KafkaServer extends AutoCloseable {
         /** Unsupported, because a restarted container gets a different port. */
         @Override
         public void stop() {
-            Assumptions.abort("A broker outage needs -D" + KIND_PROPERTY + "=in-process");
+            Assumptions.abort("A broker outage needs the in-process broker: run this test without -Pcontainers");
         }
 
         @Override
