@@ -2,59 +2,80 @@
 #
 # shellcheck shell=bash disable=SC2154  # jobs.sh sets `work`
 
+# shellcheck source=.ci/containers/engines.sh
+. .ci/containers/engines.sh
+
 apt_get=(env DEBIAN_FRONTEND=noninteractive apt-get -q)
 [ "$(id -u)" -eq 0 ] || apt_get=(sudo "${apt_get[@]}")
 
 has() { command -v "$1" >/dev/null; }
 has_browser() { has "${CHROMIUM:-chromium}"; }
 
+# A failed download ends the run. Without apt-get, each step reports what it lacks.
 install_tools() {
-    local missing=()
-    has javac || missing+=(openjdk-17-jdk-headless)
-    has mvn || missing+=(maven)
-    has curl || missing+=(curl)
-    has openssl || missing+=(openssl)
-    if wanted browser examples; then
-        has node || missing+=(nodejs)
-        has npm || missing+=(npm)
-    fi
-    # The connection pooler test is skipped without pgbouncer.
-    if wanted verify slow-tests && [ ! -x /usr/sbin/pgbouncer ] && has apt-get; then
-        missing+=(pgbouncer)
-    fi
-
-    if [ ${#missing[@]} -gt 0 ] || { wanted browser && ! has_browser; }; then
+    local missing
+    PATH=$work/prometheus/usr/bin:$work/kubernetes/bin:$PATH
+    has apt-get || return 0
+    mapfile -t missing < <(missing_packages)
+    if [ ${#missing[@]} -gt 0 ] || needs_prometheus || needs_podman || { wanted browser && ! has_browser; }; then
         "${apt_get[@]}" update
     fi
     if [ ${#missing[@]} -gt 0 ]; then
         echo "installing ${missing[*]}"
         "${apt_get[@]}" install -y --no-install-recommends "${missing[@]}"
     fi
+    if needs_prometheus; then
+        # Unpacking it starts no service.
+        (cd "$work" && apt-get download -q prometheus && dpkg-deb -x prometheus_*.deb prometheus)
+    fi
 }
+
+missing_packages() {
+    has javac || echo openjdk-17-jdk-headless
+    has mvn || echo maven
+    has curl || echo curl
+    has openssl || echo openssl
+    if wanted browser examples; then
+        has node || echo nodejs
+        has npm || echo npm
+    fi
+    if wanted verify slow-tests; then
+        [ -x /usr/sbin/pgbouncer ] || echo pgbouncer
+    fi
+    if wanted packages; then
+        has fish || echo fish
+        has zsh || echo zsh
+        has groff || echo groff-base
+        has systemd-analyze || echo systemd
+    fi
+    if needs_podman; then
+        [ -x /usr/lib/podman/aardvark-dns ] || echo aardvark-dns
+        [ -f /etc/containers/policy.json ] || echo golang-github-containers-common
+        has conmon || echo conmon
+        has ip || echo iproute2
+        has iptables || echo iptables
+        has mmdebstrap || echo mmdebstrap
+    fi
+}
+
+# For the tests of the alerts and of the autoscaler's query.
+needs_prometheus() { wanted verify slow-tests kubernetes && ! { has prometheus && has promtool; }; }
+
+needs_podman() { wanted containers testcontainers && can_run_private_podman && ! machine_engine >/dev/null; }
 
 # Ignores a stop, because an interrupted dpkg needs manual repair.
 install_browser() {
     trap '' TERM
-    has_browser || nice -n 19 "${apt_get[@]}" install -y --no-install-recommends chromium
+    ! has_browser || return 0
+    has apt-get || cannot_run 'the browser tests' 'chromium is not on the PATH'
+    nice -n 19 "${apt_get[@]}" install -y --no-install-recommends chromium
 }
 
-# The Kubernetes check is skipped without these programs.
+# Without micromamba, the Kubernetes check reports what it lacks.
 download_kubernetes() {
-    if ! has kube-apiserver && has micromamba; then
-        micromamba create -y -q -p "$work/kubernetes" -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd ||
-            echo 'Could not download Kubernetes.' >&2
+    if ! { has kube-apiserver && has kubectl && has etcd; } && has micromamba; then
+        micromamba create -y -q -p "$work/kubernetes" -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
     fi
-}
-
-# The tests of the alerts and of the autoscaler's query are skipped without Prometheus. Unpacking it starts no service.
-download_prometheus() {
-    if wanted verify slow-tests kubernetes && ! has prometheus && has apt-get; then
-        (cd "$work" && apt-get download -q prometheus && dpkg-deb -x prometheus_*.deb prometheus) || echo 'Could not download Prometheus.' >&2
-    fi
-}
-
-put_downloads_on_path() {
-    PATH=$work/prometheus/usr/bin:$work/kubernetes/bin:$PATH
 }
 
 # Sets the options of Maven's JVM and the tests' JVMs that depend on the machine.

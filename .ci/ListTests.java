@@ -1,0 +1,50 @@
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.InputStreamReader;
+import javax.xml.parsers.DocumentBuilderFactory;
+import org.w3c.dom.Element;
+import org.w3c.dom.NodeList;
+
+/**
+ * Lists the tests in the JUnit XML reports whose paths are on standard input. Each line has the outcome,
+ * {@code Class#method} and the reason, separated by tabs.
+ */
+public class ListTests {
+
+    public static void main(String[] arguments) throws Exception {
+        var parser = DocumentBuilderFactory.newInstance().newDocumentBuilder();
+        var paths = new BufferedReader(new InputStreamReader(System.in));
+        for (String path : paths.lines().toList()) {
+            // A report's own totals can miss some of its tests.
+            NodeList tests = parser.parse(new File(path)).getElementsByTagName("testcase");
+            for (int i = 0; i < tests.getLength(); i++) {
+                System.out.println(line((Element) tests.item(i)));
+            }
+        }
+    }
+
+    private static String line(Element test) {
+        for (String tag : new String[] {"failure", "error", "skipped"}) {
+            if (test.getElementsByTagName(tag).item(0) instanceof Element cause) {
+                return String.join("\t", tag.equals("skipped") ? tag : "failed", name(test), reason(test, cause));
+            }
+        }
+        return "passed\t" + name(test);
+    }
+
+    /** Omits a Java test's package and parameters. */
+    private static String name(Element test) {
+        String type = test.getAttribute("classname").replaceFirst("^([a-z]\\w*\\.)+(?=[A-Z])", "");
+        String method = test.getAttribute("name").replaceFirst("(?s)^(\\w+)[(\\[{].*", "$1");
+        return (type + "#" + method).replaceAll("\\s+", " ");
+    }
+
+    /** Surefire gives a message or only a stack trace, and Playwright a property. */
+    private static String reason(Element test, Element cause) {
+        String text = cause.getAttribute("message") + "\n" + cause.getTextContent();
+        if (test.getElementsByTagName("property").item(0) instanceof Element property) {
+            text += "\n" + property.getAttribute("value");
+        }
+        return text.strip().lines().findFirst().orElse("no reason given").replaceFirst("^org\\.opentest4j\\.\\w+: ", "");
+    }
+}

@@ -1,0 +1,61 @@
+# Prints what a run of .ci/run has checked, and what it has not.
+#
+# shellcheck shell=bash disable=SC2154  # jobs.sh and selection.sh set the variables
+
+# Arguments: a step, and a pattern for the outcomes to count.
+count_tests() { grep -cE "^($2)"$'\t' "$work/$1.tests" || true; }
+
+# Takes the run's exit code so far. Fails if the run has failed.
+print_summary() {
+    local name
+    printf '\n== Summary after %s s\n' $SECONDS
+    print_row step result seconds tests
+    for name in "${step_names[@]}"; do print_step "$name"; done
+    print_totals "$1"
+}
+
+print_row() { printf '%-15s %-11s %7s  %s\n' "$@" | sed 's/ *$//'; }
+
+print_step() {
+    local seconds='' tests=''
+    if [ "${result[$1]}" != 'not reached' ] && [ -f "$work/$1.seconds" ]; then seconds=$(<"$work/$1.seconds"); fi
+    if [ -s "$work/$1.tests" ]; then
+        tests="$(count_tests "$1" passed) passed, $(count_tests "$1" failed) failed, $(count_tests "$1" 'skipped|left out') skipped"
+    fi
+    print_row "$1" "${result[$1]}" "$seconds" "$tests"
+    awk '!seen[$0]++ { print "    " $0 }' "$work/$1.notes"
+    awk -F '\t' '$1 != "passed" && !seen[$0]++ { print "    " $1 " " $2 ": " substr($3, 1, 200) }' "$work/$1.tests"
+}
+
+# Counts each test and each step once.
+print_totals() {
+    local name passed=0 failed=0 skipped=0 unfinished=0
+    for name in "${step_names[@]}"; do
+        passed=$((passed + $(count_tests "$name" passed)))
+        failed=$((failed + $(count_tests "$name" failed)))
+        skipped=$((skipped + $(count_tests "$name" 'skipped|left out')))
+        case ${result[$name]} in
+            passed) passed=$((passed + 1)) ;;
+            failed) failed=$((failed + 1)) ;;
+            skipped | 'left out') skipped=$((skipped + 1)) ;;
+            *) unfinished=$((unfinished + 1)) ;;
+        esac
+    done
+    if ((failed == 0 && ($1 != 0 || unfinished > 0))); then
+        echo 'The run ended early, although no step failed. See the output above.'
+        failed=1
+    fi
+    echo "$passed passed, $failed failed, $((skipped + unfinished)) skipped"
+    [ $failed -eq 0 ]
+}
+
+# Prints the tests that failed in this run. Maven names them before its summary, far from the end of the output.
+print_failed_tests() {
+    local report
+    find . -name node_modules -prune -o -path '*/surefire-reports/*.txt' ! -name '*-output.txt' -newer "$work/started" -print |
+        while read -r report; do
+            grep -A 8 -E '<<< (FAILURE|ERROR)!$' "$report" || continue
+            # A server that ends itself gives its reason only in the log.
+            grep -s -m 3 -A 1 ' ERROR ' "${report%.txt}-output.txt" | cut -c 1-400 || true
+        done || true
+}
