@@ -1,6 +1,8 @@
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.InputStreamReader;
+import java.util.Set;
+import java.util.TreeSet;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
@@ -14,13 +16,31 @@ public class ListTests {
     public static void main(String[] arguments) throws Exception {
         var parser = DocumentBuilderFactory.newInstance().newDocumentBuilder();
         var paths = new BufferedReader(new InputStreamReader(System.in));
+        Set<String> withEmptyReport = new TreeSet<>();
+        Set<String> withTests = new TreeSet<>();
         for (String path : paths.lines().toList()) {
+            Element report = parser.parse(new File(path)).getDocumentElement();
             // A report's own totals can miss some of its tests.
-            NodeList tests = parser.parse(new File(path)).getElementsByTagName("testcase");
+            NodeList tests = report.getElementsByTagName("testcase");
+            if (tests.getLength() == 0) {
+                withEmptyReport.add(report.getAttribute("name"));
+            }
             for (int i = 0; i < tests.getLength(); i++) {
-                System.out.println(line((Element) tests.item(i)));
+                Element test = (Element) tests.item(i);
+                withTests.add(test.getAttribute("classname"));
+                withTests.add(test.getAttribute("classname").replaceFirst("\\$.*", ""));
+                System.out.println(line(test));
             }
         }
+        // Nested or concurrent tests can stand in the report of another class.
+        withEmptyReport.removeAll(withTests);
+        for (String type : withEmptyReport) {
+            System.out.println("skipped\t" + simpleName(type) + "\tIt ran no test; see the assumptions of its @BeforeAll.");
+        }
+    }
+
+    private static String simpleName(String type) {
+        return type.replaceFirst("^([a-z]\\w*\\.)+(?=[A-Z])", "");
     }
 
     private static String line(Element test) {
@@ -34,7 +54,7 @@ public class ListTests {
 
     /** Omits a Java test's package and parameters. */
     private static String name(Element test) {
-        String type = test.getAttribute("classname").replaceFirst("^([a-z]\\w*\\.)+(?=[A-Z])", "");
+        String type = simpleName(test.getAttribute("classname"));
         String method = test.getAttribute("name").replaceFirst("(?s)^(\\w+)[(\\[{].*", "$1");
         return (type + "#" + method).replaceAll("\\s+", " ");
     }
