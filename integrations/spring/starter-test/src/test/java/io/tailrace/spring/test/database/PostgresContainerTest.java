@@ -18,6 +18,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.ContextConfiguration;
+import org.springframework.test.context.TestPropertySource;
 import org.testcontainers.postgresql.PostgreSQLContainer;
 
 /** Runs an application's test on its own {@link PostgreSQLContainer}, with the image's default settings. */
@@ -34,6 +35,8 @@ class PostgresContainerTest {
 
     @TailraceTest
     @ContextConfiguration(classes = Shop.class)
+    // The application.yml of these tests requires TLS, which the image does not offer.
+    @TestPropertySource(properties = "spring.datasource.hikari.data-source-properties.sslmode=disable")
     static class Invoicing {
         @ServiceConnection
         static final PostgreSQLContainer postgres = new PostgreSQLContainer("postgres:18");
@@ -64,7 +67,7 @@ class PostgresContainerTest {
             excludeName = "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration")
     static class Shop {
         @Bean
-        CommandHandler<Integer> invoice(JdbcTemplate jdbc) {
+        CommandHandler invoice(JdbcTemplate jdbc) {
             return CommandHandler.of("billing.invoice", Integer.class, (order, command) -> {
                 jdbc.update("INSERT INTO north.invoice VALUES (?)", order);
                 return Result.success();
