@@ -71,11 +71,12 @@
     <!-- Further JVM options for tests. -->
     <test.options/>
     <!-- Excluded test tags; see the profiles ci, long and containers. -->
-    <test.excluded>ci,long,containers</test.excluded>
+    <test.excluded>ci,long</test.excluded>
+    <test.excluded.containers>containers</test.excluded.containers>
     <!-- Whether `mvn test` also runs the tests that start servers. `mvn verify` always does. -->
     <test.servers>false</test.servers>
     <!-- Surefire reads these two when it starts, so the profile without-servers can still change them. -->
-    <excludedGroups>${test.excluded}</excludedGroups>
+    <excludedGroups>${test.excluded},${test.excluded.containers}</excludedGroups>
     <forkCount>${test.forks}</forkCount>
     <!-- Whether loops in tests have their full size; see TestSize. -->
     <test.long>false</test.long>
@@ -893,7 +894,7 @@
                         && Collections.disjoint(goals, Arrays.asList("package,verify,install,deploy".split(",")));
                     selectsTests = options.containsKey("test") || options.containsKey("groups");
                     if (endsWithTest && !selectsTests && "${test.servers}".equals("false")) {
-                        project.getProperties().setProperty("excludedGroups", "${test.excluded},servers");
+                        project.getProperties().setProperty("excludedGroups", "${test.excluded},${test.excluded.containers},servers");
                         project.getProperties().setProperty("forkCount", "1");
                     }
                   ]]></source>
@@ -977,7 +978,7 @@
       <properties>
         <forkCount>${test.forks.slow}</forkCount>
         <test.long>true</test.long>
-        <test.excluded>containers</test.excluded>
+        <test.excluded>none</test.excluded>
         <test.servers>true</test.servers>
       </properties>
     </profile>
@@ -986,7 +987,7 @@
     <profile>
       <id>containers</id>
       <properties>
-        <test.excluded>ci,long</test.excluded>
+        <test.excluded.containers>none</test.excluded.containers>
         <test.servers>true</test.servers>
       </properties>
       <build>
@@ -1010,7 +1011,7 @@
       <properties>
         <houses>all</houses>
         <test>SetupsTest</test>
-        <test.excluded>containers</test.excluded>
+        <test.excluded>none</test.excluded>
         <test.servers>true</test.servers>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>

@@ -14,7 +14,11 @@ has_browser() { has "${CHROMIUM:-chromium}"; }
 # A failed download ends the run. Without apt-get, each step reports what it lacks.
 install_tools() {
     local missing
-    PATH=$work/prometheus/usr/bin:$work/kubernetes/bin:$PATH
+    PATH=$work/prometheus/usr/bin:$work/kubernetes/bin:$work/node/bin:$PATH
+    # Debian 12's Node.js is too old for the example.
+    if wanted examples && has micromamba && [[ ! $(node --version 2>/dev/null) =~ ^v[2-9][0-9] ]]; then
+        micromamba create -y -q -p "$work/node" -c conda-forge nodejs=22
+    fi
     has apt-get || return 0
     mapfile -t missing < <(missing_packages)
     if [ ${#missing[@]} -gt 0 ] || needs_prometheus || needs_podman || { wanted browser && ! has_browser; }; then
@@ -75,20 +79,5 @@ install_browser() {
 download_kubernetes() {
     if ! { has kube-apiserver && has kubectl && has etcd; } && has micromamba; then
         micromamba create -y -q -p "$work/kubernetes" -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
-    fi
-}
-
-# Sets the options of Maven's JVM and the tests' JVMs that depend on the machine.
-tune_jvms() {
-    # Page faults are slow in virtual machines, and the tests start many JVMs.
-    local test_options=
-    if grep -qsF '[madvise]' /sys/kernel/mm/transparent_hugepage/enabled; then
-        test_options=-XX:+UseTransparentHugePages
-        export MAVEN_OPTS="-Dtest.options=$test_options ${MAVEN_OPTS:-}"
-    fi
-
-    # Compilers need throughput, not short pauses. The JVM refuses a second collector.
-    if [[ "${MAVEN_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" != *-XX:+Use*GC* ]]; then
-        export MAVEN_OPTS="-XX:+UseParallelGC -XX:MetaspaceSize=128m $test_options ${MAVEN_OPTS:-}"
     fi
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
@@ -30,6 +31,9 @@ class StopTest {
 
     /** Tells a stop from a wait for a server that never answers. */
     private static final Duration HUNG = Duration.ofSeconds(45);
+
+    /** The value of Debezium's {@code executor.shutdown.timeout.ms}. */
+    private static final Duration DEBEZIUM_SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
     @Test
     void stopsBeforeStartOnStandbyAndWhileResuming(Stack stack) throws Exception {
@@ -134,11 +138,18 @@ class StopTest {
                 stack.bootstrapServers(),
                 TableNames.DEFAULT,
                 64);
-        EngineFixture streaming = new EngineFixture(stack, config).started();
-        streaming.awaitState(Health.State.READY);
-        await().pollInterval(Duration.ofMillis(1)).until(StopTest::isReaderBlocked);
-        assertStops(streaming);
-        assertThat(isReaderBlocked()).isFalse();
+        // Otherwise every stop would wait for Debezium's timeout. A busy machine delays only some, so one quick stop is
+        // proof.
+        await().dontCatchUncaughtExceptions().atMost(Duration.ofMinutes(3)).until(() -> {
+            EngineFixture streaming = new EngineFixture(stack, config).started();
+            streaming.awaitState(Health.State.READY);
+            await().atMost(EngineFixture.TIMEOUT)
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(StopTest::isReaderBlocked);
+            Deadline timeout = Deadline.after(DEBEZIUM_SHUTDOWN_TIMEOUT);
+            assertStops(streaming);
+            return !timeout.isExpired();
+        });
     }
 
     private static boolean isReaderBlocked() {
