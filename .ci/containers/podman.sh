@@ -91,7 +91,9 @@ start_service() {
         fi
         sleep 0.1
     done
-    in_network=(nsenter "--net=/proc/$service/ns/net")
+    # Opened now, because podman's main thread can later remain in a namespace that it creates for a container.
+    exec 8<"/proc/$service/ns/net"
+    in_network=(nsenter "--net=/proc/$$/fd/8")
     "${in_network[@]}" ip link set lo up
 }
 
@@ -122,7 +124,6 @@ remove_leftovers() {
 
 stop_podman() {
     set +e
-    kill -0 "${service:-}" 2>/dev/null || in_network=(unshare --net)
     remove_leftovers
     kill ${health_checks:+"$health_checks"} ${service:+"$service"} 2>/dev/null
     wait
