@@ -56,6 +56,8 @@ cgroup_manager = "cgroupfs"
 compose_providers = ["$cache/tools/bin/docker-compose"]
 compose_warning_logs = false
 events_logger = "file"
+# By default, each exec leaves a process behind for five minutes.
+exit_command_delay = 20
 helper_binaries_dir = ["$cache/tools/lib/podman", "/usr/lib/podman"]
 lock_type = "file"
 runtime = "$cache/tools/bin/runc"
