@@ -56,6 +56,8 @@ cgroup_manager = "cgroupfs"
 compose_providers = ["$cache/tools/bin/docker-compose"]
 compose_warning_logs = false
 events_logger = "file"
+# By default, each exec leaves a process behind for five minutes.
+exit_command_delay = 20
 helper_binaries_dir = ["$cache/tools/lib/podman", "/usr/lib/podman"]
 lock_type = "file"
 runtime = "$cache/tools/bin/runc"
@@ -91,7 +93,9 @@ start_service() {
         fi
         sleep 0.1
     done
-    in_network=(nsenter "--net=/proc/$service/ns/net")
+    # Opened now, because podman's main thread can later remain in a namespace that it creates for a container.
+    exec 8<"/proc/$service/ns/net"
+    in_network=(nsenter "--net=/proc/$$/fd/8")
     "${in_network[@]}" ip link set lo up
 }
 
@@ -122,7 +126,6 @@ remove_leftovers() {
 
 stop_podman() {
     set +e
-    kill -0 "${service:-}" 2>/dev/null || in_network=(unshare --net)
     remove_leftovers
     kill ${health_checks:+"$health_checks"} ${service:+"$service"} 2>/dev/null
     wait
