@@ -16,6 +16,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -42,6 +43,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -332,11 +334,7 @@ final class ExecutorFixture implements AutoCloseable {
     }
 
     long count(String sql) throws SQLException {
-        try (PreparedStatement select = observer().prepareStatement(sql);
-                ResultSet row = select.executeQuery()) {
-            row.next();
-            return row.getLong(1);
-        }
+        return SqlRunner.list(observer(), sql, row -> row.getLong(1)).get(0);
     }
 
     long effects(UUID id) throws SQLException {
@@ -371,8 +369,7 @@ final class ExecutorFixture implements AutoCloseable {
                     .partitionsToOffsetAndMetadata()
                     .get();
             return all.stream().allMatch(record -> {
-                var committed =
-                        offsets.get(new org.apache.kafka.common.TopicPartition(record.topic(), record.partition()));
+                var committed = offsets.get(new TopicPartition(record.topic(), record.partition()));
                 return committed != null && committed.offset() > record.offset();
             });
         }

@@ -50,11 +50,8 @@ class TailraceTestingTest {
     void setUp(Stack stack) throws SQLException {
         stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         try (Connection migrating = stack.connect()) {
-            Schema.migrate(
-                    migrating,
-                    TableNames.DEFAULT,
-                    Scope.ALL,
-                    Ownership.of(new Namespace(stack.namespace()), stack.database()));
+            Ownership ownership = Ownership.of(new Namespace(stack.namespace()), stack.database());
+            Schema.migrate(migrating, TableNames.DEFAULT, Scope.ALL, ownership);
         }
         stack.execute(
                 "CREATE TABLE parent (id int PRIMARY KEY)",
