@@ -70,6 +70,9 @@
     <test.forks.slow>${test.forks}</test.forks.slow>
     <!-- Further JVM options for tests. -->
     <test.options/>
+    <!-- Whether the tests' temporary files go to /dev/shm, if that has room. The build then sets the option below. -->
+    <test.in.memory>true</test.in.memory>
+    <test.tmpdir.option/>
     <!-- Excluded test tags; see the profiles ci, long and containers. -->
     <test.excluded>ci,long</test.excluded>
     <test.excluded.containers>containers</test.excluded.containers>
@@ -689,8 +692,8 @@
                  The processes of the proofs and the demo still verify bytecode.
                  Without C2, the default code cache has only 48 MiB. Huge pages save page faults, which are slow in
                  virtual machines; the options around that one silence a system without them.
-                 ChildJvm passes on all options but the heap's. -->
-            <argLine>-Xms${test.heap} -Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off ${test.options}</argLine>
+                 ChildJvm passes on the -XX and -Xlog options. -->
+            <argLine>-Xms${test.heap} -Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off @{test.tmpdir.option} ${test.options}</argLine>
             <includes>
               <include>**/*Test.java</include>
             </includes>
@@ -900,6 +903,27 @@
                   ]]></source>
                 </configuration>
               </execution>
+              <!-- Each database and partition is many files, which a disk is slow to create, flush and delete.
+                   RocksDB unpacks its library into the temporary directory, so that must allow programs. -->
+              <execution>
+                <id>choose-temporary-directory</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>bsh-property</goal>
+                </goals>
+                <configuration>
+                  <source><![CDATA[
+                    memory = new File("/dev/shm");
+                    if (${test.in.memory} && memory.canWrite() && memory.getUsableSpace() > 6L * 1024 * 1024 * 1024) {
+                        probe = File.createTempFile("tailrace-", null, memory);
+                        if (probe.setExecutable(true) && probe.canExecute()) {
+                            project.getProperties().setProperty("test.tmpdir.option", "-Djava.io.tmpdir=" + memory);
+                        }
+                        probe.delete();
+                    }
+                  ]]></source>
+                </configuration>
+              </execution>
             </executions>
           </plugin>
         </plugins>
@@ -978,6 +1002,7 @@
       <properties>
         <forkCount>${test.forks.slow}</forkCount>
         <test.long>true</test.long>
+        <test.in.memory>false</test.in.memory>
         <test.excluded>none</test.excluded>
         <test.servers>true</test.servers>
       </properties>

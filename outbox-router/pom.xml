@@ -18,7 +18,7 @@
   </description>
 
   <properties>
-    <test.forks.slow>2</test.forks.slow>
+    <test.forks>2</test.forks>
     <module.name>io.tailrace.router</module.name>
   </properties>
 

@@ -16,7 +16,7 @@
   <description>The operator functions behind the command line: dead letters, commands, status and upkeep.</description>
 
   <properties>
-    <test.forks.slow>2</test.forks.slow>
+    <test.forks>2</test.forks>
     <module.name>io.tailrace.operations</module.name>
   </properties>
 

@@ -18,6 +18,8 @@
   <properties>
     <!-- The proofs run one at a time: the writers of one would starve the processes of another past its timeouts. -->
     <test.forks>1</test.forks>
+    <!-- A proof runs on a disk, as it does for a user. -->
+    <test.in.memory>false</test.in.memory>
     <publish.skip>true</publish.skip>
   </properties>
 
