@@ -984,6 +984,7 @@
       <properties>
         <forkCount>${test.forks.slow}</forkCount>
         <test.excluded>long</test.excluded>
+        <test.in.memory>false</test.in.memory>
         <test.servers>true</test.servers>
       </properties>
     </profile>
