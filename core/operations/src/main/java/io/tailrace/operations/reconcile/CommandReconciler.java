@@ -8,6 +8,8 @@ import io.tailrace.operations.DueOrder;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 
@@ -41,33 +43,43 @@ final class CommandReconciler {
 
     private final OperatorDatabase database;
     private final TableNames tables;
+    private final String table;
     private final boolean dryRun;
 
     CommandReconciler(SourceConfig source, boolean dryRun) {
         this.database = new OperatorDatabase(source);
         this.tables = source.tables();
+        this.table = tables.qualified(tables.internalCommand());
         this.dryRun = dryRun;
     }
 
     Reconciliation.Counts run() {
-        String table = tables.qualified(tables.internalCommand());
-        UnfinishedRows rows = UnfinishedRows.read(database, FIND.formatted(table));
+        UnfinishedRows rows = UnfinishedRows.read(database, findQuery());
         Reconciliation.Counts counts = new Reconciliation.Counts(Topics.COMMANDS, rows.pending(), rows.dead(), 0, 0, 0);
         if (dryRun) {
             return counts;
         }
 
-        String send = SEND.formatted(
-                tables.qualified("emit_control"), table, ControlAction.RESCHEDULE.text(), ControlAction.WAKE.text());
         return database.call("sending commands again", connection -> {
             connection.setAutoCommit(false);
-            for (List<UUID> batch : UnfinishedRows.batches(rows.ids(), BATCH_ROWS)) {
-                Array ids = Sql.array(connection, "uuid", batch, id -> id);
-                Sql.run(connection, RAISE_REVISIONS.formatted(table, UnfinishedRows.NEW_REVISION), ids);
-                Sql.run(connection, send, ids);
-                connection.commit();
-            }
+            send(connection, rows.ids());
             return counts;
         });
+    }
+
+    String findQuery() {
+        return FIND.formatted(table);
+    }
+
+    /** Commits after each batch. */
+    void send(Connection connection, List<UUID> commands) throws SQLException {
+        String send = SEND.formatted(
+                tables.qualified("emit_control"), table, ControlAction.RESCHEDULE.text(), ControlAction.WAKE.text());
+        for (List<UUID> batch : UnfinishedRows.batches(commands, BATCH_ROWS)) {
+            Array ids = Sql.array(connection, "uuid", batch, id -> id);
+            Sql.run(connection, RAISE_REVISIONS.formatted(table, UnfinishedRows.NEW_REVISION), ids);
+            Sql.run(connection, send, ids);
+            connection.commit();
+        }
     }
 }

@@ -81,7 +81,7 @@ final class DedupModel {
 
     /** Records the version that a running copy command reads. Ignores other rows. */
     void onRun(ModelRow row) throws SQLException {
-        if (row.key.startsWith(KEY_PREFIX)) {
+        if (owns(row)) {
             String entity = row.key.substring(KEY_PREFIX.length());
             readVersions.put(entity, versions.getOrDefault(entity, 0));
             if (!inTransaction && changeDuringRun.remove(entity)) {
@@ -92,10 +92,14 @@ final class DedupModel {
 
     /** Records that a copy command has committed. Ignores other rows. */
     void onCommit(ModelRow row) {
-        if (row.key.startsWith(KEY_PREFIX)) {
+        if (owns(row)) {
             String entity = row.key.substring(KEY_PREFIX.length());
             copied.put(entity, readVersions.getOrDefault(entity, 0));
         }
+    }
+
+    static boolean owns(ModelRow row) {
+        return row.key.startsWith(KEY_PREFIX);
     }
 
     State state() {

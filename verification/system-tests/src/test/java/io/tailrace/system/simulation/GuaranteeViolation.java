@@ -7,6 +7,7 @@ final class GuaranteeViolation extends RuntimeException {
 
     enum Guarantee {
         DONE_IN_TIME,
+        KEYS_MOVE,
         DONE_ONCE,
         IN_ORDER,
         ROUTED,

@@ -9,8 +9,10 @@ import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,8 @@ final class InvariantChecker {
     private final List<ModelRow> done = new ArrayList<>();
 
     private final Map<String, TopicRecord> deadLetters = new TreeMap<>();
+
+    private final Set<String> excused = new HashSet<>();
 
     private boolean hasFailedOver;
 
@@ -108,9 +112,22 @@ final class InvariantChecker {
 
     /** Checks that a dead command has a dead letter, which is how operators learn of it. */
     void checkHasDeadLetter(ModelRow command) {
-        if (!deadLetters.containsKey(SimulatedRouter.topics().deadLetters(Topics.COMMANDS) + " " + command.id)) {
+        if (!hasDeadLetter(command)) {
             throw new GuaranteeViolation(Guarantee.DEAD_LETTER, command + " is dead and has no dead letter");
         }
+    }
+
+    boolean hasDeadLetter(ModelRow command) {
+        return deadLetters.containsKey(letterId(command));
+    }
+
+    /** Lets the dead letter of a command remain, because it is for an operator to remove. */
+    void excuseDeadLetter(ModelRow command) {
+        excused.add(letterId(command));
+    }
+
+    private static String letterId(ModelRow command) {
+        return SimulatedRouter.topics().deadLetters(Topics.COMMANDS) + " " + command.id;
     }
 
     /** Removes and returns the event's dead letter, or null if it has none. */
@@ -124,7 +141,7 @@ final class InvariantChecker {
      * or expires.
      */
     void checkNoDeadLetters() {
-        if (!deadLetters.isEmpty() && !hasFailedOver) {
+        if (!excused.containsAll(deadLetters.keySet()) && !hasFailedOver) {
             throw new GuaranteeViolation(
                     Guarantee.NOTHING_LEFT, "dead letters of rows that are done: " + deadLetters.keySet());
         }

@@ -265,7 +265,7 @@ class RegressionScenariosTest {
     @Test
     void scenariosViolateNoGuarantee(Stack stack) throws Exception {
         Map<String, String> violations = new LinkedHashMap<>();
-        try (ScenarioRunner runner = new ScenarioRunner(stack.jdbcUrl(), stack.database())) {
+        try (ScenarioRunner runner = new ScenarioRunner(stack)) {
             for (Map.Entry<String, String> each : SCENARIOS.entrySet()) {
                 GuaranteeViolation violation = runner.run(SimulationScenario.parse(each.getValue()));
                 if (violation != null) {

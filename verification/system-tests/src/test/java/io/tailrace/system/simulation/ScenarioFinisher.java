@@ -17,7 +17,19 @@ final class ScenarioFinisher {
     /** Longer than all retry delays of a row together, and much shorter than the simulated clock skew. */
     private static final Duration COMPLETION_TIMEOUT = Duration.ofHours(4);
 
+    private static final Duration FIRST_STEP = Duration.ofSeconds(30);
+
     private static final Duration UPKEEP_INTERVAL = Duration.ofMinutes(15);
+
+    /** Longer than any retry delay, and shorter than the hour after which the router asks about a waiting row by itself. */
+    private static final Duration MAX_STANDSTILL = Duration.ofMinutes(30);
+
+    /** The steps after which table and router may disagree without either knowing. Only they may need upkeep's repair. */
+    private static final List<Class<? extends SimulationStep>> SILENT_CHANGES =
+            List.of(SimulationStep.Failover.class, SimulationStep.Tear.class, SimulationStep.SetClock.class, Intervention.SetStatus.class);
+
+    private static final List<Class<? extends SimulationStep>> HOLDS =
+            List.of(SimulationStep.Limit.class, Intervention.Pause.class, Intervention.PauseEvents.class);
 
     /** Each round makes at least one row due. */
     private static final int MAX_ROUNDS = 100;
@@ -37,14 +49,20 @@ final class ScenarioFinisher {
     }
 
     private final SimulatedPipeline world;
+    private final boolean needsUpkeep;
+    private final boolean holdsRows;
     private List<Pending> lastRead = List.of();
     private int commitsAtLastRead = -1;
 
-    ScenarioFinisher(SimulatedPipeline world) {
+    ScenarioFinisher(SimulatedPipeline world, SimulationScenario scenario) {
         this.world = world;
+        this.needsUpkeep = SILENT_CHANGES.stream().anyMatch(kind -> scenario.count(kind) > 0);
+        this.holdsRows = HOLDS.stream().anyMatch(kind -> scenario.count(kind) > 0);
     }
 
     void finish() throws SQLException {
+        world.operator().unlock();
+        world.limit().lift();
         world.publication().recover(world.engine());
         world.broker().clearTopicFaults();
         world.routing().restoreRemoved();
@@ -73,8 +91,14 @@ final class ScenarioFinisher {
     private void finishDueRows() throws SQLException {
         Instant start = world.now();
         Instant nextUpkeep = world.now().plus(UPKEEP_INTERVAL);
-        Duration step = Duration.ofSeconds(10);
+        Duration step = FIRST_STEP;
+        Instant movedAt = start;
         for (List<Pending> due = due(); !due.isEmpty(); due = due()) {
+            int before = progress();
+            if (!needsUpkeep && world.now().isAfter(movedAt.plus(MAX_STANDSTILL))) {
+                throw new GuaranteeViolation(
+                        Guarantee.KEYS_MOVE, "nothing has run for %s: %s".formatted(MAX_STANDSTILL, due));
+            }
             if (world.now().isAfter(start.plus(timeoutFor(due)))) {
                 throw new GuaranteeViolation(
                         Guarantee.DONE_IN_TIME,
@@ -92,13 +116,28 @@ final class ScenarioFinisher {
             if (step.compareTo(Duration.ofMinutes(5)) < 0) {
                 step = step.multipliedBy(2);
             }
+            if (holdsRows) {
+                world.limit().wake();
+                world.application().dispatchResumed();
+            }
             world.runUntilIdle();
-            if (world.now().isAfter(nextUpkeep)) {
+            if (progress() != before) {
+                movedAt = world.now();
+                step = FIRST_STEP;
+            }
+            if (needsUpkeep && world.now().isAfter(nextUpkeep)) {
                 world.runUpkeep();
                 world.runUntilIdle();
                 nextUpkeep = world.now().plus(UPKEEP_INTERVAL);
             }
         }
+    }
+
+    /** Changes whenever a handler runs or an event is delivered. */
+    private int progress() {
+        return world.application().rows().stream()
+                .mapToInt(row -> row.runs + row.effects)
+                .sum();
     }
 
     /** Upkeep cannot find an event whose first stamp was lost. The router dispatches it again within a day. */

@@ -7,12 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
- * Generates a random simulation scenario from a seed. Each scenario uses only some kinds of steps, because interactions
- * between two kinds rarely show when all are mixed.
+ * Generates a random simulation scenario from a seed. Each scenario uses a random subset of the features, of the
+ * interventions and of the faults, because an interaction between two of them rarely shows when all are mixed. This is
+ * known as swarm testing.
  */
 final class ScenarioGenerator {
 
@@ -32,10 +31,22 @@ final class ScenarioGenerator {
     private static final Duration FOREVER = Duration.ofDays(36_500);
 
     private final SplittableRandom random;
+    private final List<String> keys;
+    private final List<String> scripts;
+    private final boolean hasScheduledRows;
+    private final boolean hasLateReplies;
+    private final int maxBurst;
+    private final int longestPass;
     private int rows;
 
     private ScenarioGenerator(long seed) {
         this.random = new SplittableRandom(seed);
+        this.keys = nonEmptySubset(KEYS);
+        this.scripts = nonEmptySubset(List.of(SCRIPTS));
+        this.hasScheduledRows = random.nextBoolean();
+        this.hasLateReplies = random.nextBoolean();
+        this.longestPass = random.nextBoolean() ? 1 : TIMES.size() - 1;
+        this.maxBurst = pick(new Integer[] {1, 3, 3, 8});
     }
 
     static SimulationScenario of(long seed) {
@@ -44,38 +55,57 @@ final class ScenarioGenerator {
 
     private SimulationScenario generate() {
         boolean atLeastOnce = random.nextInt(12) == 0;
-        List<Supplier<SimulationStep>> kinds = new ArrayList<>();
-        for (Supplier<SimulationStep> kind : faults(atLeastOnce)) {
-            if (random.nextInt(3) == 0) {
-                kinds.add(kind);
-            }
-        }
         boolean hasEvents = random.nextInt(3) == 0;
         boolean hasCommands = !hasEvents || random.nextBoolean();
+        List<Supplier<SimulationStep>> troubles = new ArrayList<>();
+        troubles.addAll(subset(interventions(), pick(new Integer[] {2, 4, 6})));
+        troubles.addAll(subset(faults(atLeastOnce), pick(new Integer[] {3, 3, 10, 30})));
         if (hasEvents && random.nextBoolean()) {
-            kinds.add(() -> new SimulationStep.AddPartitions(2 + random.nextInt(2)));
+            troubles.add(() -> new SimulationStep.AddPartitions(2 + random.nextInt(2)));
         }
-        for (int i = kinds.size() / 2; i >= 0; i--) {
-            kinds.add(this::work);
-            kinds.add(() -> hasCommands && (!hasEvents || random.nextBoolean()) ? command() : event());
+        List<SimulationStep> steps = new ArrayList<>();
+        if (random.nextInt(4) == 0) {
+            steps.add(new SimulationStep.Limit(random.nextInt(3)));
+            troubles.add(() -> new SimulationStep.Limit(random.nextInt(3)));
         }
-        List<SimulationStep> steps = IntStream.range(0, 4 + random.nextInt(30))
-                .mapToObj(i -> kinds.get(random.nextInt(kinds.size())).get())
-                .flatMap(step -> step instanceof SimulationStep.AddPartitions ? betweenEvents(step) : Stream.of(step))
-                .toList();
+        for (int left = 4 + random.nextInt(30); left > 0; left--) {
+            int choice = rows == 0 ? 0 : random.nextInt(6);
+            if (choice == 0) {
+                for (int burst = random.nextInt(maxBurst); burst >= 0; burst--) {
+                    steps.add(hasCommands && (!hasEvents || random.nextBoolean()) ? command() : event());
+                }
+            } else if (choice < 3 || troubles.isEmpty()) {
+                steps.add(work());
+            } else {
+                SimulationStep step =
+                        troubles.get(random.nextInt(troubles.size())).get();
+                steps.addAll(step instanceof SimulationStep.AddPartitions ? betweenEvents(step) : List.of(step));
+            }
+        }
         return new SimulationScenario(random.nextInt(3) == 0 ? 3 : 1_000, atLeastOnce, steps);
+    }
+
+    private List<Supplier<SimulationStep>> interventions() {
+        return List.of(
+                () -> new Intervention.Reschedule(existingRowName(), time()),
+                () -> new Intervention.RunNow(existingRowName()),
+                () -> new Intervention.Cancel(existingRowName()),
+                () -> new Intervention.Replace(existingRowName(), newRowName()),
+                () -> new Intervention.Requeue(existingRowName()),
+                () -> new Intervention.Skip(existingRowName()),
+                () -> random.nextBoolean() ? new Intervention.Pause(key()) : new Intervention.Resume(key()),
+                () -> random.nextBoolean() ? new Intervention.PauseEvents() : new Intervention.ResumeEvents(),
+                () -> new Intervention.Discard(existingRowName()),
+                () -> new Intervention.Delete(existingRowName()),
+                () -> new Intervention.SetStatus(existingRowName(), pick(new String[] {"PENDING", "CANCELLED"})),
+                () -> random.nextInt(4) == 0 ? new Intervention.Unlock() : new Intervention.Lock(existingRowName()),
+                Intervention.Reconcile::new,
+                Intervention.Upkeep::new);
     }
 
     private List<Supplier<SimulationStep>> faults(boolean atLeastOnce) {
         List<Supplier<SimulationStep>> faults = new ArrayList<>(List.of(
                 () -> new SimulationStep.Large(newRowName(), key(), time()),
-                () -> new SimulationStep.Reschedule(existingRowName(), time()),
-                () -> new SimulationStep.RunNow(existingRowName()),
-                () -> new SimulationStep.Cancel(existingRowName()),
-                () -> new SimulationStep.Replace(existingRowName(), newRowName()),
-                () -> new SimulationStep.Requeue(existingRowName()),
-                () -> new SimulationStep.Skip(existingRowName()),
-                () -> random.nextBoolean() ? new SimulationStep.Pause(key()) : new SimulationStep.Resume(key()),
                 () -> new Change("t" + random.nextInt(2), pick(Change.Moment.values())),
                 () -> new SimulationStep.Publish(random.nextInt(3), random.nextInt(3)),
                 () -> new SimulationStep.Route(1 + random.nextInt(4)),
@@ -84,7 +114,6 @@ final class ScenarioGenerator {
                         ? new SimulationStep.Leave()
                         : new SimulationStep.ComeBack(pick(TIMES.toArray(Duration[]::new))),
                 SimulationStep.Lower::new,
-                () -> random.nextBoolean() ? new SimulationStep.PauseEvents() : new SimulationStep.ResumeEvents(),
                 () -> random.nextInt(3) == 0
                         ? new SimulationStep.Forbid(topic())
                         : new SimulationStep.Refuse("r" + (rows + random.nextInt(2))),
@@ -107,27 +136,27 @@ final class ScenarioGenerator {
     }
 
     /** Added partitions matter only to a key with events on both sides of the change. */
-    private Stream<SimulationStep> betweenEvents(SimulationStep step) {
+    private List<SimulationStep> betweenEvents(SimulationStep step) {
         String key = key();
-        return Stream.of(
-                new SimulationStep.Event(newRowName(), key, SimulatedChannel.SUBSCRIBED_TOPIC, pick(SCRIPTS)),
+        return List.of(
+                new SimulationStep.Event(newRowName(), key, SimulatedChannel.SUBSCRIBED_TOPIC, script()),
                 step,
                 new SimulationStep.Event(newRowName(), key, SimulatedChannel.SUBSCRIBED_TOPIC, ""));
     }
 
     private SimulationStep work() {
         return random.nextInt(3) == 0
-                ? new SimulationStep.Pass(pick(TIMES.toArray(Duration[]::new)))
-                : new SimulationStep.Work();
+                ? new SimulationStep.Pass(TIMES.get(random.nextInt(longestPass + 1)))
+                : hasLateReplies && random.nextBoolean() ? new SimulationStep.Advance() : new SimulationStep.Work();
     }
 
     private SimulationStep command() {
         return new SimulationStep.Command(
-                newRowName(), key(), random.nextInt(4) == 0 ? time() : Duration.ZERO, pick(SCRIPTS));
+                newRowName(), key(), hasScheduledRows && random.nextInt(3) == 0 ? time() : Duration.ZERO, script());
     }
 
     private SimulationStep event() {
-        return new SimulationStep.Event(newRowName(), key(), topic(), pick(SCRIPTS));
+        return new SimulationStep.Event(newRowName(), key(), topic(), script());
     }
 
     private Duration time() {
@@ -136,7 +165,12 @@ final class ScenarioGenerator {
     }
 
     private String key() {
-        return pick(KEYS.toArray(String[]::new));
+        return keys.get(random.nextInt(keys.size()));
+    }
+
+    /** Most rows of a backlog succeed at once. */
+    private String script() {
+        return random.nextInt(maxBurst) > 1 ? "" : scripts.get(random.nextInt(scripts.size()));
     }
 
     private String topic() {
@@ -147,8 +181,18 @@ final class ScenarioGenerator {
         return "r" + ++rows;
     }
 
+    /** People mostly deal with the rows that are stuck. */
     private String existingRowName() {
-        return "r" + (1 + random.nextInt(Math.max(1, rows)));
+        return random.nextInt(4) == 0 ? "r" + (1 + random.nextInt(rows)) : "#" + pick(new Integer[] {1, 1, 1, 2, 2, 3});
+    }
+
+    private <T> List<T> subset(List<T> all, int oneIn) {
+        return all.stream().filter(each -> random.nextInt(oneIn) == 0).toList();
+    }
+
+    private <T> List<T> nonEmptySubset(List<T> all) {
+        List<T> some = subset(all, 2);
+        return some.isEmpty() ? all : some;
     }
 
     private <T> T pick(T[] values) {

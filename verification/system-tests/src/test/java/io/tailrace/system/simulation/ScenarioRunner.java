@@ -1,7 +1,10 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.name.Namespace;
+import io.tailrace.embedded.harness.ConfigTree;
 import io.tailrace.schema.Ownership;
+import io.tailrace.testkit.Stack;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,22 +13,33 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Runs simulation scenarios on a dedicated database and shrinks those that fail. Not thread-safe. */
 final class ScenarioRunner implements AutoCloseable {
 
-    private final SimulatedPipeline.Sessions sessions;
+    private final SimulatedSessions sessions;
     private final List<Connection> connections = new ArrayList<>();
     private final Path directory;
 
     /** The database must be empty. */
-    ScenarioRunner(String url, String name) throws SQLException, IOException {
-        Ownership owner = Ownership.of(new Namespace("shop"), name);
+    ScenarioRunner(Stack stack) throws SQLException, IOException {
+        String url = stack.jdbcUrl();
+        ConfigTree file = new ConfigTree(stack.postgres().port(), stack.database(), "unused.invalid:9092")
+                .set("source.sslmode", "disable")
+                .set("limits.all", Map.of("commands", List.of("*"), "max-running", 1));
+        Ownership owner = Ownership.of(new Namespace("shop"), stack.database());
         try (Connection connection = DriverManager.getConnection(url)) {
             SimulatedDatabase.prepare(connection, owner);
         }
-        this.sessions = new SimulatedPipeline.Sessions(openSession(url), openSession(url), openSession(url), owner);
+        this.sessions = new SimulatedSessions(
+                openSession(url),
+                openSession(url),
+                openSession(url),
+                openSession(url),
+                owner,
+                ConfigReader.readOrThrow(file.root()));
         this.directory = Files.createTempDirectory("tailrace-simulation-");
     }
 
@@ -42,7 +56,7 @@ final class ScenarioRunner implements AutoCloseable {
             for (SimulationStep step : scenario.steps()) {
                 step.apply(world);
             }
-            new ScenarioFinisher(world).finish();
+            new ScenarioFinisher(world, scenario).finish();
             return null;
         } catch (GuaranteeViolation violation) {
             return violation;

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates the application and its operators: performs their actions on the database and records the expected outcome
@@ -24,8 +25,10 @@ final class SimulatedApplication {
 
     private static final Duration FOREVER = Duration.ofDays(36_500);
 
-    private static final String INSERT =
-            "INSERT INTO tailrace.internal_command (id, command_name, ordering_key, run_at, payload) VALUES (?, ?, ?, ?::timestamptz, ?::json)";
+    /** The simulated clock stands still between steps, but a real {@code created_at} rises with each row. */
+    private static final String INSERT = """
+            INSERT INTO tailrace.internal_command (id, command_name, ordering_key, run_at, payload, created_at)
+            VALUES (?, ?, ?, ?::timestamptz, ?::json, now() + nextval('sim.ids') * interval '1 microsecond')""";
 
     private final SimulatedPipeline world;
     private final Map<String, ModelRow> rows = new LinkedHashMap<>();
@@ -74,7 +77,10 @@ final class SimulatedApplication {
     }
 
     void reschedule(String name, Duration delay) throws SQLException {
-        change(name, "SELECT tailrace.reschedule_command(?, ?::timestamptz)", runAt(delay));
+        if (change(name, "SELECT tailrace.reschedule_command(?, ?::timestamptz)", runAt(delay))) {
+            // A command that stays due keeps its place.
+            Objects.requireNonNull(find(name)).reordered |= !delay.isZero();
+        }
     }
 
     void runNow(String name) throws SQLException {
@@ -83,22 +89,26 @@ final class SimulatedApplication {
 
     void requeue(String name) throws SQLException {
         if (change(name, "SELECT tailrace.requeue_command(?)")) {
-            Objects.requireNonNull(rows.get(name)).failures = 0;
+            ModelRow row = Objects.requireNonNull(find(name));
+            row.failures = 0;
+            row.reordered |= !stopsKey("run-" + row.key);
         }
     }
 
     void skip(String name) throws SQLException {
-        change(name, "SELECT tailrace.skip_command(?)");
+        if (change(name, "SELECT tailrace.skip_command(?)")) {
+            Objects.requireNonNull(find(name)).reordered = true;
+        }
     }
 
     void cancel(String name) throws SQLException {
         if (change(name, "SELECT tailrace.cancel_command(?)")) {
-            Objects.requireNonNull(rows.get(name)).cancelled = true;
+            Objects.requireNonNull(find(name)).cancelled = true;
         }
     }
 
     void replace(String name, String replacement) throws SQLException {
-        ModelRow row = rows.get(name);
+        ModelRow row = find(name);
         if (row != null && !row.isEvent()) {
             String id = world.database()
                     .queryAndCommit(world.now(), "SELECT new_id FROM tailrace.replace_command(?)", row.id);
@@ -111,14 +121,13 @@ final class SimulatedApplication {
     }
 
     private boolean change(String name, String call, Object... extraArguments) throws SQLException {
-        ModelRow row = rows.get(name);
+        ModelRow row = find(name);
         if (row == null || row.isEvent()) {
             return false;
         }
         List<Object> arguments = new ArrayList<>(List.of(row.id));
         arguments.addAll(List.of(extraArguments));
         boolean succeeded = "OK".equals(world.database().queryAndCommit(world.now(), call, arguments.toArray()));
-        row.reordered |= succeeded;
         world.captureWal();
         return succeeded;
     }
@@ -181,6 +190,20 @@ final class SimulatedApplication {
     /** Whether a dead letter with this name stops its key. */
     boolean stopsKey(String name) {
         return name.startsWith("run-h") || name.endsWith(SimulatedRawRecords.STOPS_KEY_SUFFIX);
+    }
+
+    /** Finds a row by its name. {@code #2} names the second oldest of those that are unfinished now. */
+    @Nullable
+    ModelRow find(String name) {
+        if (!name.startsWith("#")) {
+            return rows.get(name);
+        }
+        return rows.values().stream()
+                .filter(row -> row.hasHandler() && row.effects == 0 && !row.cancelled && !DedupModel.owns(row))
+                .skip(Integer.parseInt(name.substring(1)) - 1)
+                .map(row -> row(row.id))
+                .findFirst()
+                .orElse(null);
     }
 
     ModelRow row(UUID id) {

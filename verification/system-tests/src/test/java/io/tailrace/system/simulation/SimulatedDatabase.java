@@ -90,13 +90,13 @@ final class SimulatedDatabase {
         """
     };
 
-    /** Sorts upkeep's messages by id. Upkeep finds rows in physical order, which depends on earlier scenarios. */
     private static final String DRAIN_WAL = """
             WITH read AS (DELETE FROM sim.log RETURNING *)
-            SELECT * FROM read ORDER BY CASE WHEN content ->> 'act' = 'wake' THEN content ->> 'id' END, seq; COMMIT""";
+            SELECT * FROM read ORDER BY seq; COMMIT""";
 
     private static final String CLEAR = """
             DELETE FROM tailrace.internal_command; DELETE FROM tailrace.delivery; DELETE FROM tailrace.pause; DELETE FROM sim.log;
+            SELECT tailrace.forget_limits(subscription) FROM tailrace.limit_rule;
             SELECT setval('sim.ids', 1)""";
 
     /** Dead row versions slow down every statement. */

@@ -219,17 +219,15 @@ final class SimulatedExecutor {
             world.checker().checkRejection(row, reason);
             return markDead(connection, head, claim, 0, reason);
         }
-        if (world.application().isPaused(claim.requireRow().name())) {
+        boolean isPaused = world.application().isPaused(claim.name());
+        if (isPaused || !world.limit().tryAcquire()) {
+            String hold = isPaused ? claim.name() : world.limit().park(connection, channel.name(), claim.name(), row);
             return commitWaiting(
                     connection,
                     head,
                     laterRecords,
                     claim,
-                    table.stamp(
-                                    connection,
-                                    claim,
-                                    new RowDecision.Pause(claim.requireRow().name(), null),
-                                    false)
+                    table.stamp(connection, claim, new RowDecision.Pause(hold, null), false)
                             .orElseThrow());
         }
         char outcome = row.nextOutcome();

@@ -13,7 +13,6 @@ import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.RouterCrashedException;
 import io.tailrace.router.topology.SimulatedRouter.RouterOptions;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
-import io.tailrace.schema.Ownership;
 import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;
 import io.tailrace.system.simulation.SimulationStep.Execute.End;
 import io.tailrace.testkit.MutableClock;
@@ -38,27 +37,9 @@ import java.util.function.Supplier;
  */
 final class SimulatedPipeline implements AutoCloseable {
 
-    /**
-     * The simulation's database sessions.
-     *
-     * @param worker used by executors, and by the application between their transactions
-     * @param concurrent used by the application concurrently with an executor's transaction
-     * @param observer reads committed state
-     * @param owner the owner of the tables
-     */
-    record Sessions(
-            SimulatedDatabase worker, SimulatedDatabase concurrent, SimulatedDatabase observer, Ownership owner) {
-
-        void clear() throws SQLException {
-            worker.rollback();
-            concurrent.rollback();
-            observer.clear();
-        }
-    }
-
     static final int UNLIMITED = Integer.MAX_VALUE;
 
-    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     private static final int MAX_MESSAGE_BYTES = 256 << 10;
 
@@ -99,7 +80,7 @@ final class SimulatedPipeline implements AutoCloseable {
             TOPICS.retry(Topics.EVENTS),
             TOPICS.retry(Topics.COMMANDS),
             TOPICS.retry(SimulatedRouter.SUBSCRIPTION));
-    private final Sessions sessions;
+    private final SimulatedSessions sessions;
     private final SimulatedRouter router;
     private final SimulatedPublication publication;
     private final SimulatedEngine engine;
@@ -111,12 +92,14 @@ final class SimulatedPipeline implements AutoCloseable {
     private final DedupModel dedupModel;
     private final SimulatedStandby standby;
     private final SimulatedRoutes routing;
+    private final SimulatedOperator operator;
+    private final SimulatedLimit limit;
     private int crashes;
     private int replays;
     private int commits;
 
     /** @param directory the router's state directory */
-    SimulatedPipeline(SimulationScenario scenario, Sessions sessions, Path directory) {
+    SimulatedPipeline(SimulationScenario scenario, SimulatedSessions sessions, Path directory) {
         this.sessions = sessions;
         this.router = new SimulatedRouter(
                 routerClock,
@@ -130,6 +113,9 @@ final class SimulatedPipeline implements AutoCloseable {
         this.application = new SimulatedApplication(this);
         this.dedupModel = new DedupModel(this, sessions.concurrent());
         this.standby = new SimulatedStandby(this, scenario.count(SimulationStep.Failover.class));
+        this.operator =
+                new SimulatedOperator(this, sessions.locker(), sessions.config().source());
+        this.limit = new SimulatedLimit(this, sessions.config().limits().get(0));
         inputOrder.forEach(topic -> inputs.put(topic, new Input()));
     }
 
@@ -160,6 +146,14 @@ final class SimulatedPipeline implements AutoCloseable {
 
     SimulatedApplication application() {
         return application;
+    }
+
+    SimulatedOperator operator() {
+        return operator;
+    }
+
+    SimulatedLimit limit() {
+        return limit;
     }
 
     DedupModel dedupModel() {

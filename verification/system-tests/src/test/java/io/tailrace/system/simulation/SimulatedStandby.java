@@ -68,6 +68,7 @@ final class SimulatedStandby {
 
     void failOver(int lostCommits) throws SQLException {
         failovers--;
+        world.operator().unlock();
         int index = snapshots.size() - 1;
         for (int lost = 0;
                 lost < lostCommits

@@ -48,7 +48,8 @@ record SimulationScenario(int laneRows, boolean atLeastOnce, List<SimulationStep
 
     private static SimulationStep parseStep(String line) {
         String[] tokens = line.split(" +", -1);
-        Class<?> type = Arrays.stream(SimulationStep.class.getPermittedSubclasses())
+        Class<?> type = Stream.of(SimulationStep.class, Intervention.class)
+                .flatMap(each -> Arrays.stream(each.getDeclaredClasses()))
                 .filter(each -> each.getSimpleName().equals(tokens[0]))
                 .findAny()
                 .orElseThrow(() -> new IllegalArgumentException("Unknown step " + tokens[0]));

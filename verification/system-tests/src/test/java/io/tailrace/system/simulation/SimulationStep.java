@@ -7,9 +7,10 @@ import java.time.Duration;
  * One action or fault in a simulation scenario. Steps refer to rows by name, so they keep their meaning when shrinking
  * removes earlier steps.
  *
- * <p>{@link SimulationScenario} parses steps by the names of these records and enum constants.
+ * <p>{@link SimulationScenario} parses steps by the names of these records, those of {@link Intervention},
+ * and their enum constants.
  */
-sealed interface SimulationStep {
+interface SimulationStep {
 
     /** Performs the step. A step that refers to an unknown row does nothing. */
     void apply(SimulatedPipeline world) throws SQLException;
@@ -49,76 +50,11 @@ sealed interface SimulationStep {
         }
     }
 
-    record Reschedule(String row, Duration after) implements SimulationStep {
+    /** A limit lets this many more handlers run, and parks the rows after them. */
+    record Limit(int runs) implements SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().reschedule(row, after);
-        }
-    }
-
-    record RunNow(String row) implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().runNow(row);
-        }
-    }
-
-    record Cancel(String row) implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().cancel(row);
-        }
-    }
-
-    record Replace(String row, String by) implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().replace(row, by);
-        }
-    }
-
-    record Requeue(String row) implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().requeue(row);
-        }
-    }
-
-    record Skip(String row) implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().skip(row);
-        }
-    }
-
-    /** An operator pauses the commands of a key. Each key has its own command name. */
-    record Pause(String key) implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().pause(key);
-        }
-    }
-
-    record Resume(String key) implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().resume(key);
-        }
-    }
-
-    /** An operator pauses the subscription. */
-    record PauseEvents() implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().pauseEvents(true);
-        }
-    }
-
-    /** An operator resumes the subscription. */
-    record ResumeEvents() implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) throws SQLException {
-            world.application().pauseEvents(false);
+            world.limit().allow(runs);
         }
     }
 
@@ -146,6 +82,16 @@ sealed interface SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) throws SQLException {
             world.runUntilIdle();
+        }
+    }
+
+    /** Engine, router and executors each work once, so that the next step meets replies that the router has not read. */
+    record Advance() implements SimulationStep {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.publish(SimulatedPipeline.UNLIMITED, 0);
+            world.route(SimulatedPipeline.UNLIMITED);
+            world.execute(SimulatedPipeline.UNLIMITED, Execute.End.WELL);
         }
     }
 
@@ -237,6 +183,7 @@ sealed interface SimulationStep {
     record Alter(SimulatedPublication.Alteration how) implements SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().unlock();
             world.publication().alter(how);
         }
     }
@@ -245,6 +192,7 @@ sealed interface SimulationStep {
     record Recover() implements SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().unlock();
             world.publication().recover(world.engine());
         }
     }

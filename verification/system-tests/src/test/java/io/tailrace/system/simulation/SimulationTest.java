@@ -27,7 +27,7 @@ class SimulationTest {
     @Tag("ci")
     void fixedSeedsViolateNoGuarantee(Stack stack) throws Exception {
         long first = Long.getLong("simulation.seed", 1);
-        try (ScenarioRunner runner = new ScenarioRunner(stack.jdbcUrl(), stack.database())) {
+        try (ScenarioRunner runner = new ScenarioRunner(stack)) {
             for (int i = 0; i < SCENARIO_COUNT; i++) {
                 runSeed(runner, first + i);
             }
@@ -39,7 +39,7 @@ class SimulationTest {
     @Timeout(value = 30, unit = TimeUnit.DAYS)
     void randomSeedsViolateNoGuarantee(Stack stack) throws Exception {
         long seed = Long.getLong("simulation.seed", new SplittableRandom().nextLong(Long.MAX_VALUE / 2));
-        try (ScenarioRunner runner = new ScenarioRunner(stack.jdbcUrl(), stack.database())) {
+        try (ScenarioRunner runner = new ScenarioRunner(stack)) {
             long end = System.nanoTime() + RUN_DURATION.toNanos();
             do {
                 runSeed(runner, seed++);

@@ -1,0 +1,136 @@
+package io.tailrace.system.simulation;
+
+import java.sql.SQLException;
+import java.time.Duration;
+
+/** The steps in which an application or an operator interferes with rows that are under way. */
+interface Intervention extends SimulationStep {
+
+    record Reschedule(String row, Duration after) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().reschedule(row, after);
+        }
+    }
+
+    record RunNow(String row) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().runNow(row);
+        }
+    }
+
+    record Cancel(String row) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().cancel(row);
+        }
+    }
+
+    record Replace(String row, String by) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().replace(row, by);
+        }
+    }
+
+    record Requeue(String row) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().requeue(row);
+        }
+    }
+
+    record Skip(String row) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().skip(row);
+        }
+    }
+
+    /** An operator pauses the commands of a key. Each key has its own command name. */
+    record Pause(String key) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().pause(key);
+        }
+    }
+
+    record Resume(String key) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().resume(key);
+        }
+    }
+
+    /** An operator pauses the subscription. */
+    record PauseEvents() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().pauseEvents(true);
+        }
+    }
+
+    /** An operator resumes the subscription. */
+    record ResumeEvents() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.application().pauseEvents(false);
+        }
+    }
+
+    /** An operator runs {@code dlq discard} for a command. */
+    record Discard(String row) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().discard(row);
+        }
+    }
+
+    /** An operator runs {@code reconcile}, although nothing is lost. */
+    record Reconcile() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().reconcile();
+        }
+    }
+
+    /** Upkeep makes a pass, which looks for overdue commands. */
+    record Upkeep() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.runUpkeep();
+        }
+    }
+
+    /** Somebody deletes an unfinished command, or the inbox row of a pending event. */
+    record Delete(String row) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().delete(row);
+        }
+    }
+
+    /** Somebody sets the status of an unfinished command with UPDATE, which does not tell the router. */
+    record SetStatus(String row, String status) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().setStatus(row, status);
+        }
+    }
+
+    /** A transaction locks a command or an inbox row, as a foreign key does, and stays open until {@link Unlock}. */
+    record Lock(String row) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().lock(row);
+        }
+    }
+
+    record Unlock() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().unlock();
+        }
+    }
+}

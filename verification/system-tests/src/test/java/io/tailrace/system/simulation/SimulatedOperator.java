@@ -1,0 +1,93 @@
+package io.tailrace.system.simulation;
+
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.operations.command.CommandAdmin;
+import io.tailrace.operations.reconcile.SimulatedReconcile;
+import java.sql.SQLException;
+
+/** Simulates somebody with the verbs and with {@code psql}, and records what the rows then owe. */
+final class SimulatedOperator {
+
+    /** The simulation has one thread, so no statement may wait for {@link #lock}. */
+    private static final String IS_UNFINISHED_COMMAND = """
+            id = (SELECT id FROM tailrace.internal_command WHERE id = ? AND status IN ('PENDING', 'DEAD')
+                FOR UPDATE SKIP LOCKED)""";
+
+    private static final String DELETE_INBOX_ROW = """
+            DELETE FROM tailrace.delivery WHERE event_id =
+                (SELECT event_id FROM tailrace.delivery WHERE event_id = ? AND status = 'PENDING' FOR UPDATE SKIP LOCKED)
+            RETURNING event_id""";
+
+    private static final String LOCK = """
+            SELECT (SELECT 1 FROM tailrace.internal_command WHERE id = ? FOR KEY SHARE),
+                (SELECT 1 FROM tailrace.delivery WHERE event_id = ? FOR KEY SHARE)""";
+
+    private final SimulatedPipeline world;
+    private final SimulatedDatabase locker;
+    private final SourceConfig source;
+
+    SimulatedOperator(SimulatedPipeline world, SimulatedDatabase locker, SourceConfig source) {
+        this.world = world;
+        this.locker = locker;
+        this.source = source;
+    }
+
+    void discard(String name) throws SQLException {
+        ModelRow row = world.application().find(name);
+        if (row != null
+                && !row.isEvent()
+                && world.checker().hasDeadLetter(row)
+                && new CommandAdmin(source).cancelDead(row.id, true) == CommandAdmin.ActionResult.OK) {
+            row.cancelled = true;
+            world.checker().excuseDeadLetter(row);
+            world.captureWal();
+        }
+    }
+
+    void reconcile() throws SQLException {
+        SimulatedReconcile.run(source, world.database().connectionAt(world.now()));
+        world.captureWal();
+    }
+
+    void delete(String name) throws SQLException {
+        ModelRow row = world.application().find(name);
+        if (row == null) {
+            return;
+        }
+        if (!row.isEvent()) {
+            String sql = "DELETE FROM tailrace.internal_command WHERE " + IS_UNFINISHED_COMMAND + " RETURNING status";
+            String status = world.database().queryAndCommit(world.now(), sql, row.id);
+            row.cancelled |= status != null;
+            if ("DEAD".equals(status)) {
+                world.checker().excuseDeadLetter(row);
+            }
+        } else if (world.database().queryAndCommit(world.now(), DELETE_INBOX_ROW, row.id) != null) {
+            // The event is still owed to its handler, but only the deleted row knew its place.
+            row.requireSubscriptionRow().reordered = true;
+        }
+        world.captureWal();
+    }
+
+    void setStatus(String name, String status) throws SQLException {
+        ModelRow row = world.application().find(name);
+        String sql = "UPDATE tailrace.internal_command SET status = ? WHERE status <> ? AND " + IS_UNFINISHED_COMMAND
+                + " RETURNING id";
+        if (row != null && world.database().queryAndCommit(world.now(), sql, status, status, row.id) != null) {
+            row.cancelled = !status.equals("PENDING");
+            row.reordered = true;
+            world.checker().excuseDeadLetter(row);
+            world.captureWal();
+        }
+    }
+
+    void lock(String name) throws SQLException {
+        ModelRow row = world.application().find(name);
+        if (row != null) {
+            locker.query(SimulatedPipeline.START, LOCK, row.id, row.id);
+        }
+    }
+
+    void unlock() throws SQLException {
+        locker.rollback();
+    }
+}
