@@ -237,6 +237,7 @@ class RunInterceptorTest {
     /** Makes the transaction look like one in another database with the same schema. */
     private static Transactions.Transaction withoutRows(Transactions.Transaction transaction) throws SQLException {
         Sql.run(transaction.connection(), "DELETE FROM tailrace.internal_command WHERE tenant_id = 'elsewhere'");
+        Sql.run(transaction.connection(), "DELETE FROM tailrace.deleted_command");
         return transaction;
     }
 

@@ -186,6 +186,8 @@ public final class ProveVerbs extends Verb.Group {
                         + "crashes between a commit and its flush, and an executor is killed there.",
                 "Twenty schedules run throughout. Each of their occurrences must take effect once.",
                 "Other commands run under limits, and must never exceed them.",
+                "Then comes a round for every 4 kills, in which the seed chooses some features and what operators do "
+                        + "meanwhile, such as reconcile, DELETE or a held lock. After each, every key must move again.",
                 "\"kills by point\" counts the kills at each step, and early the effects before run_at. Lateness is only reported.",
                 "Exits with 0 only if every command either took effect once, in key order and not early, or is dead with "
                         + "one dead letter. Only handler failures may use attempts, and every kill point must have been hit. Use at"

@@ -224,10 +224,10 @@ final class RowStamper {
         }
     }
 
-    /** A row that the router has rejected does not wait. Its own claim stamps it dead. */
+    /** A row that the router has rejected does not wait. Its own claim stamps it dead, and may stop the later ones. */
     private static List<RowTask> blockable(KeyBatch batch) {
         return batch.following(MAX_BLOCKED).stream()
-                .filter(task -> !task.record().row().rejected())
+                .takeWhile(task -> !task.record().row().rejected())
                 .toList();
     }
 

@@ -14,4 +14,15 @@ public final class DueOrder {
             date_part('epoch', r.run_at), date_part('epoch', r.created_at)""";
 
     private DueOrder() {}
+
+    /**
+     * Returns the condition under which the command {@code r} is sent. It locks the row, which orders the message with
+     * those of other changes. A due command without a place is sent even while another transaction has its lock, because
+     * nothing else keeps the later commands of its key behind it.
+     */
+    public static String lockToSend(String table) {
+        return """
+                (EXISTS (SELECT FROM %s l WHERE l.id = r.id AND l.xmin = r.xmin FOR UPDATE SKIP LOCKED)
+                    OR r.ordering_key IS NOT NULL AND r.place IS NULL AND r.run_at <= clock_timestamp())""".formatted(table);
+    }
 }

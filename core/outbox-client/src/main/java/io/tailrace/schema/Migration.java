@@ -28,7 +28,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 6;
+    static final int REVISION = 7;
 
     static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
 
@@ -48,6 +48,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
 
     static final Migration LEAN_TABLES = versioned(17, "lean_tables", Scope.ALL);
 
+    private static final Migration DELETED_COMMANDS = versioned(18, "deleted_commands", Scope.ALL, "deleted_command");
+
     /** The repeatable files that an existing schema gets only with a later version. */
     private static final Map<String, Migration> INTRODUCED_BY = Map.of(
             "R__schedules",
@@ -58,6 +60,10 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             PERMITS,
             "R__parking",
             PERMITS,
+            "R__deletions",
+            DELETED_COMMANDS,
+            "R__inbox_deletions",
+            DELETED_COMMANDS,
             "R__triggers",
             LEAN_TABLES);
 
@@ -88,9 +94,11 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             SCHEDULES,
             PERMITS,
             LEAN_TABLES,
+            DELETED_COMMANDS,
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
+            repeatable("deletions", Scope.ALL),
             repeatable("command_claims", Scope.ALL),
             repeatable("external_claims", Scope.ALL),
             repeatable("commands", Scope.ALL),
@@ -101,7 +109,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("schedule_runs", Scope.ALL),
             repeatable("emit", Scope.ALL),
             repeatable("inserts", Scope.ALL),
-            repeatable("triggers", Scope.ALL));
+            repeatable("triggers", Scope.ALL),
+            repeatable("inbox_deletions", Scope.ALL));
 
     private static final Map<String, String> RELEASED_CHECKSUMS = SqlTemplate.readResource(
                     "released_checksums.properties")

@@ -48,12 +48,13 @@ END
 $sql$;
 
 -- The first earlier command that blocks the key: a pending one, or a dead one that stops the key.
+-- A finished row can still have "halts" if somebody changed its status by hand.
 -- Index: (ordering_key, place).
 CREATE OR REPLACE FUNCTION ${schema}.waiting_before(before_key text, before_place bigint, asking uuid) RETURNS uuid
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
     SELECT c.id FROM ${command} c
         WHERE c.ordering_key = before_key AND c.place < before_place
-            AND c.place IS NOT NULL AND (c.status = 'PENDING' OR c.halts) AND c.id <> asking
+            AND c.place IS NOT NULL AND (c.status = 'PENDING' OR c.halts) AND c.status IN ('PENDING', 'DEAD') AND c.id <> asking
         ORDER BY c.place LIMIT 1;
 $sql$;
 
@@ -78,8 +79,8 @@ $sql$;
 -- Claims a command for this transaction. The verdict is:
 --   BUSY     the key or the row is locked or leased, or see await_callers; retry later without using an attempt
 --   UNSEEN   the inserting transaction is not visible yet
---   GONE     the row does not exist; "detail" is the state of the inserting transaction
---   SETTLED  completed or cancelled
+--   GONE     the row does not exist, and nobody deleted it; "detail" is the state of the inserting transaction
+--   SETTLED  completed, cancelled or deleted
 --   REPEAT   the row has a higher revision than the record; report the stored result again
 --   DEAD     dead at this revision
 --   EARLY    due in wait_ms; checked before the order, because giving the row a place would block its key
@@ -120,6 +121,11 @@ BEGIN
         detail := ${schema}.transaction_state(p_xid);
         PERFORM FROM ${command} t WHERE t.id = p_id;
         verdict := CASE WHEN FOUND THEN 'BUSY' WHEN detail = 'in progress' THEN 'UNSEEN' ELSE 'GONE' END;
+        IF verdict = 'GONE' THEN
+            SELECT d.command_name, d.turn, p_key, 'CANCELLED', 0, pg_current_xact_id()::text::bigint
+                INTO row_name, row_turn, row_key, row_status, row_attempts, claim_xid FROM ${schema}.find_deleted(p_id) d;
+            verdict := CASE WHEN FOUND THEN 'SETTLED' ELSE verdict END;
+        END IF;
         RETURN;
     END IF;
     -- Lock the row's own key if the record names another.
@@ -283,24 +289,29 @@ $sql$;
 
 -- Queues due commands behind the one at p_after, without using attempts. Returns the stamped rows; the caller claims the others.
 -- Loops instead of joining: without table statistics, the join scans the whole table for each row.
--- Locks: the caller holds the key's lock; the rows in id order.
+-- A command may have several records, and the first one gives it its place. After a command that gets no place, because it is locked,
+-- not yet visible or not yet due, no later one gets a place either. It would return through its lane and overtake that command.
+-- Locks: the caller holds the key's lock; the rows, without waiting.
 CREATE OR REPLACE FUNCTION ${schema}.stamp_behind(p_key text, p_after bigint, p_ids uuid[], p_turns integer[], p_places bigint[])
     RETURNS TABLE (id uuid, turn integer, attempts integer, place bigint, first_failed_ms bigint, failed_ms bigint)
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 #variable_conflict use_column
 DECLARE
     q record;
+    gives_places boolean := true;
 BEGIN
-    FOR q IN SELECT u.id, u.turn, u.place FROM unnest(p_ids, p_turns, p_places) AS u (id, turn, place) ORDER BY u.id LOOP
+    FOR q IN SELECT u.id, u.turn, u.place FROM unnest(p_ids, p_turns, p_places) AS u (id, turn, place) ORDER BY u.place, u.turn LOOP
         PERFORM FROM ${command} c
             WHERE c.id = q.id AND c.status = 'PENDING' AND c.turn <= q.turn AND c.ordering_key = p_key AND c.claim_token IS NULL
-                AND coalesce(c.place, q.place) > p_after
+                AND coalesce(c.place, q.place) > p_after AND (gives_places OR c.place IS NOT NULL)
                 AND greatest(c.run_at, c.not_before) <= clock_timestamp()
             FOR UPDATE SKIP LOCKED;
         IF FOUND THEN
             RETURN QUERY UPDATE ${command} c SET turn = q.turn + 1, place = coalesce(c.place, q.place), not_before = NULL
                 WHERE c.id = q.id
                 RETURNING c.id, c.turn, c.attempts, c.place, ${schema}.millis(c.first_failed_at), ${schema}.millis(c.failed_at);
+        ELSIF gives_places AND q.place > p_after THEN
+            gives_places := EXISTS (SELECT FROM ${command} c WHERE c.id = q.id AND (c.status <> 'PENDING' OR c.place IS NOT NULL));
         END IF;
     END LOOP;
 END

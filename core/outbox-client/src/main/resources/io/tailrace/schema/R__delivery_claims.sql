@@ -21,7 +21,7 @@ CREATE OR REPLACE FUNCTION ${schema}.delivery_before(p_subscription text, p_sour
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
     SELECT d.event_id FROM ${schema}.delivery d
         WHERE d.subscription = p_subscription AND d.source = p_source AND d.ordering_key = p_key AND d.place < p_place
-            AND d.place IS NOT NULL AND (d.status = 'PENDING' OR d.halts) AND d.event_id <> p_asking
+            AND d.place IS NOT NULL AND (d.status = 'PENDING' OR d.halts) AND d.status IN ('PENDING', 'DEAD') AND d.event_id <> p_asking
         ORDER BY d.place LIMIT 1;
 $sql$;
 
@@ -223,7 +223,7 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_deliveries_behind(
 DECLARE
     q record;
 BEGIN
-    FOR q IN SELECT u.id, u.turn, u.place FROM unnest(p_ids, p_turns, p_places) AS u (id, turn, place) ORDER BY u.id LOOP
+    FOR q IN SELECT u.id, u.turn, u.place FROM unnest(p_ids, p_turns, p_places) AS u (id, turn, place) ORDER BY u.id, u.place, u.turn LOOP
         PERFORM FROM ${schema}.delivery d
             WHERE d.subscription = p_subscription AND d.event_id = q.id AND d.status = 'PENDING' AND d.turn <= q.turn
                 AND coalesce(d.place, q.place) > p_after
@@ -245,7 +245,7 @@ BEGIN
                 FROM unnest(p_ids, p_turns, p_places, p_names, p_raw_partitions, p_raw_offsets)
                     AS q (id, turn, place, name, raw_partition, raw_offset)
                 WHERE q.place > p_after
-                ORDER BY q.id
+                ORDER BY q.id, q.place, q.turn
             ON CONFLICT (subscription, event_id) DO NOTHING
             RETURNING d.event_id, d.turn, d.attempts, d.place, NULL::bigint, NULL::bigint;
 END

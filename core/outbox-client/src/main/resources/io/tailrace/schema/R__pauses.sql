@@ -149,16 +149,7 @@ DECLARE
 BEGIN
     UPDATE ${schema}.delivery t SET turn = t.turn + 1, not_before = clock_timestamp(), hold = NULL
         WHERE t.subscription = p_subscription AND t.event_id = p_id RETURNING t.* INTO d;
-    PERFORM ${schema}.write_control(json_build_object(
-        'schema', ${schema_text}::text,
-        'act', 'run-event-now',
-        'subscription', d.subscription,
-        'id', d.event_id,
-        'name', d.event_name,
-        'key', d.ordering_key,
-        'turn', d.turn,
-        'place', d.place,
-        'runAt', ${schema}.delivery_millis(d.not_before)));
+    PERFORM ${schema}.emit_event_due(d, d.turn);
 END
 $sql$;
 
@@ -175,6 +166,7 @@ BEGIN
         RETURN 0;
     END IF;
     PERFORM ${schema}.expire_limits('commands');
+    PERFORM ${schema}.expire_deleted();
     SELECT min(c.hold) INTO held FROM ${command} c WHERE c.hold IS NOT NULL;
     WHILE held IS NOT NULL AND woken < p_limit LOOP
         IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = 'commands' AND p.name = held)

@@ -1,4 +1,4 @@
--- The triggers of the captured tables. Locks a table only if one of them needs a repair.
+-- The triggers of the captured tables and the inbox. Locks a table only if one of them needs a repair.
 
 -- Returns a statement for each trigger that is missing, altered, or switched off on its table or a partition. Reads catalogs only.
 --
@@ -18,11 +18,18 @@ CREATE OR REPLACE FUNCTION ${schema}.trigger_repairs() RETURNS TABLE (relation r
         (to_regclass(${command_text}), 'fill_command', 'BEFORE INSERT', '', 'fill_command', false, NULL),
         (to_regclass(${command_text}), 'tailrace_check',
             'AFTER INSERT OR UPDATE OF command_name, ordering_key, payload, payload_binary, content_type, headers, run_at, max_attempts, '
-            'tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent, announced_at', '', 'check_command', true, false)
+            'tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent, announced_at', '', 'check_command', true, false),
+        (to_regclass(${command_text}), 'tailrace_delete', 'AFTER DELETE',
+            'WHEN ((old.status <> ''COMPLETED''::text)) ', 'on_command_deleted', false, NULL),
+        (to_regclass(${command_text}), 'tailrace_truncate', 'BEFORE TRUNCATE', '', 'on_command_deleted', false, NULL),
+        (to_regclass(format('%I.delivery', ${schema_text})), 'tailrace_delete', 'AFTER DELETE',
+            'WHEN ((old.hold IS NOT NULL)) ', 'on_delivery_deleted', false, NULL),
+        (to_regclass(format('%I.delivery', ${schema_text})), 'tailrace_truncate', 'BEFORE TRUNCATE', '', 'on_delivery_deleted', false, NULL)
     ), compared AS (
         SELECT k.root, k.name, pg_get_triggerdef(t.oid) AS actual,
-            format('TRIGGER %I %s ON %s FOR EACH ROW %sEXECUTE FUNCTION %I.%I()',
-                k.name, k.event, k.root, k.condition, ${schema_text}, k.function) AS definition,
+            format('TRIGGER %I %s ON %s FOR EACH %s %sEXECUTE FUNCTION %I.%I()',
+                k.name, k.event, k.root, CASE k.event WHEN 'BEFORE TRUNCATE' THEN 'STATEMENT' ELSE 'ROW' END,
+                k.condition, ${schema_text}, k.function) AS definition,
             format('ALTER TABLE %s ENABLE %sTRIGGER %I', k.root, CASE WHEN k.is_always THEN 'ALWAYS ' END, k.name) AS enable,
             coalesce(k.needs_constraints = EXISTS (SELECT FROM pg_constraint c WHERE c.conrelid = k.root AND c.conname = 'row_size_check'),
                 true) AS is_wanted,
@@ -41,11 +48,12 @@ CREATE OR REPLACE FUNCTION ${schema}.trigger_repairs() RETURNS TABLE (relation r
     WHERE r.applies
 $sql$;
 
+-- R__inbox_deletions.sql does the rest.
 DO $sql$
 DECLARE
     repair text;
 BEGIN
-    FOR repair IN SELECT statement FROM ${schema}.trigger_repairs() LOOP
+    FOR repair IN SELECT statement FROM ${schema}.trigger_repairs() WHERE relation <> format('%I.delivery', ${schema_text})::regclass LOOP
         EXECUTE repair;
     END LOOP;
 END

@@ -85,7 +85,9 @@ final class CommandFlow {
     private Plan scheduleOrReject(DecodedRecord command) {
         Optional<String> problem = task.decider.validateCommandName(command);
         if (problem.isEmpty()) {
-            return schedule(command, command.record(), command.notBefore(), false);
+            // The id may be that of a deleted or purged command, whose revisions must not fence the new one.
+            return schedule(command, command.record(), command.notBefore(), false)
+                    .then(() -> task.finished.reopen(Topics.COMMANDS, command.source(), command.rowId(), 0));
         }
         ErrorDetails error = ErrorDetails.of(Reason.NAME_INVALID.text(), problem.get());
         return reject(command.record(), command.seq(), Reason.NAME_INVALID, error, FailureStage.DECIDE.text());
@@ -115,6 +117,10 @@ final class CommandFlow {
         // Dispatch an overdue row even if a higher revision is scheduled: a failover may have lost that revision.
         boolean isOverdue = isChange && command.asksTo(ControlAction.WAKE);
         if (!isOverdue && task.dueIndex.isRedundant(entry, isChange)) {
+            return Plan.NONE;
+        }
+        // A command that is already queued keeps its turn when it is made due once more.
+        if (isChange && at <= committed && !isImmediate && task.dueIndex.hasEarlierEntry(entry)) {
             return Plan.NONE;
         }
         if (isImmediate) {
@@ -176,13 +182,7 @@ final class CommandFlow {
             // executor will see it again, so request the scrubbing of its secrets here.
             case CANCEL ->
                 place.map(at -> cancel(control, at))
-                        .orElseGet(() -> withStopCheck(
-                                control,
-                                task.policies
-                                        .redactor()
-                                        .commandScrubRequest(control)
-                                        .map(Plan::send)
-                                        .orElse(Plan.NONE)))
+                        .orElseGet(() -> withStopCheck(control, requestScrub(control)))
                         .then(unschedule(control));
             case RESCHEDULE, RUN_NOW ->
                 withStopCheck(control, reschedule(control, LaneEvent.Kind.RESCHEDULED, control.notBefore()));
@@ -208,12 +208,32 @@ final class CommandFlow {
                         task.finished.reopen(Topics.COMMANDS, control.source(), control.rowId(), control.revision()));
     }
 
-    /** Also handles stopped rows: discarding a dead letter cancels its command. */
+    /**
+     * Frees the key of a cancelled, discarded or deleted command. The reply to its last stamp may still be in transit,
+     * and must not make the key wait again: a row in flight gets a higher revision, and any other counts as finished.
+     */
     private Plan cancel(DecodedRecord control, Place at) {
-        return lanes.isStopped(control, at)
-                ? updateLane(control, LaneEvent.Kind.SKIPPED, at, 0)
-                        .then(() -> lanes.markFinished(control, control.revision()))
+        LaneRow stored = lanes.storedRow(control, at);
+        if (stored == null || stored.state() == RowState.STOPPED) {
+            return updateLane(control, LaneEvent.Kind.SKIPPED, at, 0)
+                    .and(stored == null ? requestScrub(control) : Plan.NONE)
+                    .then(() -> lanes.markFinished(control, control.revision()));
+        }
+        boolean awaitsReply =
+                stored.state() == RowState.DISPATCHED || stored.status().revision() < control.revision();
+        int revision = Math.max(stored.status().revision(), control.revision()) + 1;
+        return awaitsReply
+                ? lanes.planLaneUpdate(
+                        lanes.laneOf(control), LaneEvent.of(LaneEvent.Kind.RESCHEDULED, at, revision, stored.record()))
                 : updateLane(control, LaneEvent.Kind.EXPEDITED, at, 0);
+    }
+
+    private Plan requestScrub(DecodedRecord control) {
+        return task.policies
+                .redactor()
+                .commandScrubRequest(control)
+                .map(Plan::send)
+                .orElse(Plan.NONE);
     }
 
     /**

@@ -139,14 +139,20 @@ public final class DueIndex implements LaneTimers {
      *     last change, so it never postpones a command.
      */
     public boolean isRedundant(DueEntry.Command command, boolean isFromTable) {
+        DueCodec.Position stored = storedPosition(command);
+        return stored != null && (stored.revision() > command.revision() || (!isFromTable && hasEarlierEntry(command)));
+    }
+
+    /** Whether the row has an entry of the same revision that fires no later than this command. */
+    public boolean hasEarlierEntry(DueEntry.Command command) {
+        DueCodec.Position stored = storedPosition(command);
+        return stored != null && stored.revision() == command.revision() && stored.at() <= command.at();
+    }
+
+    private DueCodec.@Nullable Position storedPosition(DueEntry.Command command) {
         Bytes position = positionOf(command.source(), command.rowId());
         // An older release may have fired the entry and left its pointer.
-        if (position == null || store.get(position) == null) {
-            return false;
-        }
-        DueCodec.Position stored = DueCodec.Position.of(position);
-        return stored.revision() > command.revision()
-                || (!isFromTable && stored.revision() == command.revision() && stored.at() <= command.at());
+        return position == null || store.get(position) == null ? null : DueCodec.Position.of(position);
     }
 
     /**

@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the dispatch order of overdue commands. Times are seconds after {@link RouterTestDriver#START}. */
 class DueOrderTest {
@@ -78,6 +80,27 @@ class DueOrderTest {
             driver.advance(HOUR);
 
             assertThat(driver.readIds(COMMANDS)).endsWith("burst 299", "at once", "a second later");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"run-now", "wake", "reschedule"})
+    void queuedCommandKeepsItsTurnWhenMadeDueAgain(String action) {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            for (int n = 0; n < 600; n++) {
+                command(driver, "burst " + n, 0, 10);
+            }
+            driver.clock.advance(Duration.ofSeconds(20));
+            command(driver, "first", 18, 18);
+            command(driver, "second", 19, 19);
+            Headers control = headers("first", 20, 20)
+                    .with(HeaderName.KIND, RecordKind.CONTROL.text())
+                    .with(HeaderName.CONTROL, action)
+                    .with(HeaderName.TURN, "0");
+            driver.pipe(driver.topics.rawCommands(), control, "k", "{}");
+            driver.advance(HOUR);
+
+            assertThat(driver.readIds(COMMANDS)).endsWith("burst 599", "first", "second");
         }
     }
 

@@ -234,6 +234,7 @@ class RouterRedactionTest {
     void cancellingScheduledCommandRequestsScrub() {
         try (RouterTestDriver driver = new RouterTestDriver(ROUTES, CARDS)) {
             driver.sendControl("cancel", "a", "k", 0, null, null);
+            driver.reply(RecordKind.FAILED, "on its lane", "other", 1, "1:10", Map.of(HeaderName.WAIT, "60000"));
             driver.sendControl("cancel", "on its lane", "other", 1, "1:10", null);
 
             RouterTestDriver.OutputRecord scrubRequest = readSingle(driver, "shop.commands.retry");

@@ -9,7 +9,7 @@ public final class ProofAbortedException extends RuntimeException {
         super(message);
     }
 
-    ProofAbortedException(RuntimeException cause) {
+    public ProofAbortedException(Exception cause) {
         super(cause.getMessage(), cause);
     }
 }

@@ -81,6 +81,13 @@ public final class ProofProcess extends JavaProcess {
         return !isAlive() && process.exitValue() == CdcEngine.HALT_STATUS;
     }
 
+    /** Ends the run if the child has ended. */
+    public void requireAlive() {
+        if (!isAlive()) {
+            throw failure("ended with exit code " + awaitExit(Duration.ZERO));
+        }
+    }
+
     /** Asks the child to exit, and waits for that. */
     public void exit() {
         send(ParentChannel.EXIT);

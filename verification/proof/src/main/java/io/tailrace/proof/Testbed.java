@@ -141,8 +141,8 @@ public final class Testbed implements AutoCloseable {
         return sql.number("SELECT count(*) FROM " + RowInserter.PENDING_COMMANDS);
     }
 
-    /** Waits for as long as the query's number shrinks. What is left after a timeout is later counted as missing. */
-    public void awaitZero(String query, Runnable supervise) throws SQLException {
+    /** Waits for as long as the query's number shrinks. Returns whether it reached zero. */
+    public boolean awaitZero(String query, Runnable supervise) throws SQLException {
         boolean done;
         long before;
         do {
@@ -152,6 +152,7 @@ public final class Testbed implements AutoCloseable {
                 return sql.number(query) == 0;
             });
         } while (!done && sql.number(query) < before);
+        return done;
     }
 
     /** Runs the check of {@code tailrace verify} over all rows of the proof. */

@@ -13,7 +13,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 
-/** Sends all pending and dead commands to the router again, as WAL control messages. Skips running commands. */
+/** Sends all pending and dead commands to the router again, as WAL control messages. */
 final class CommandReconciler {
 
     private static final int BATCH_ROWS = 1_000;
@@ -38,7 +38,7 @@ final class CommandReconciler {
                 json_populate_record(NULL::%2$s, row_to_json(o)))
             FROM unnest(?::uuid[]) WITH ORDINALITY AS f (id, n),
                 LATERAL (SELECT r.id, r.command_name, r.ordering_key, r.turn, r.place, r.not_before, r.run_at
-                    FROM %2$s r WHERE r.id = f.id AND r.status IN ('PENDING', 'DEAD') FOR UPDATE SKIP LOCKED) o
+                    FROM %2$s r WHERE r.id = f.id AND r.status IN ('PENDING', 'DEAD') AND %5$s LIMIT 1) o
             ORDER BY f.n""";
 
     private final OperatorDatabase database;
@@ -74,7 +74,11 @@ final class CommandReconciler {
     /** Commits after each batch. */
     void send(Connection connection, List<UUID> commands) throws SQLException {
         String send = SEND.formatted(
-                tables.qualified("emit_control"), table, ControlAction.RESCHEDULE.text(), ControlAction.WAKE.text());
+                tables.qualified("emit_control"),
+                table,
+                ControlAction.RESCHEDULE.text(),
+                ControlAction.WAKE.text(),
+                DueOrder.lockToSend(table));
         for (List<UUID> batch : UnfinishedRows.batches(commands, BATCH_ROWS)) {
             Array ids = Sql.array(connection, "uuid", batch, id -> id);
             Sql.run(connection, RAISE_REVISIONS.formatted(table, UnfinishedRows.NEW_REVISION), ids);

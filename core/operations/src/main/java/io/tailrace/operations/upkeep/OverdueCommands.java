@@ -34,14 +34,14 @@ public final class OverdueCommands extends OverdueTable {
     private static final String FIND = "SELECT r.id, r.xmin::text::bigint, " + DueOrder.SORT_KEYS;
 
     /**
-     * Skips rows that are locked or have changed since they were found. Selects only the columns that the function
+     * Skips rows that have changed since they were found. Selects only the columns that the function
      * uses, to avoid reading the payload. Uses the id index.
      */
     private static final String WAKE = """
             SELECT o.status, %1$s('%3$s', json_populate_record(NULL::%2$s, row_to_json(o)))
             FROM unnest(?::uuid[], ?::bigint[]) WITH ORDINALITY AS f (id, version, n),
                 LATERAL (SELECT r.status, r.id, r.command_name, r.ordering_key, r.turn, r.place, r.not_before, r.run_at
-                    FROM %2$s r WHERE r.id = f.id AND r.xmin::text::bigint = f.version FOR UPDATE SKIP LOCKED) o
+                    FROM %2$s r WHERE r.id = f.id AND r.xmin::text::bigint = f.version AND %4$s LIMIT 1) o
             ORDER BY f.n""";
 
     /** Rows sorted in memory, about 45 MB. Later ones are left to the next pass. */
@@ -63,7 +63,8 @@ public final class OverdueCommands extends OverdueTable {
                 new SqlFragments(
                         "id", "%1$s.ordering_key", DUE, WAITS.replace("<pause>", names.qualified("pause")), "true"),
                 List.of());
-        this.wake = WAKE.formatted(names.qualified("emit_control"), table, ControlAction.WAKE.text());
+        this.wake = WAKE.formatted(
+                names.qualified("emit_control"), table, ControlAction.WAKE.text(), DueOrder.lockToSend(table));
     }
 
     @Override

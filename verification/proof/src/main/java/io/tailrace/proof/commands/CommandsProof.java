@@ -17,6 +17,7 @@ import io.tailrace.proof.child.ScriptedHandler;
 import io.tailrace.proof.load.EnumCounts;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
+import io.tailrace.proof.swarm.SwarmRounds;
 import io.tailrace.router.OutboxRouter;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,6 +44,7 @@ public final class CommandsProof {
 
     private static final int ROWS_PER_OUTAGE = 150;
     private static final int KILLS_PER_FLUSH_FAULT = 8;
+    private static final int KILLS_PER_ROUND = 4;
     private static final int MEASURED_COMMANDS = 400;
     private static final long MEASURED_DELAY_MS = 1_500;
     private static final long MEASURED_INTERVAL_MS = 5;
@@ -158,6 +160,14 @@ public final class CommandsProof {
         verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());
         if (!longOutage.isZero()) {
             outage.addCoverage(verdict);
+        }
+        if (!settings.isControl()) {
+            faults.killExecutors();
+            new SwarmRounds(testbed, settings.seed(), () -> {
+                        testbed.requireNotCancelled(kills.total(), settings.kills());
+                        supervise();
+                    })
+                    .run(1 + settings.kills() / KILLS_PER_ROUND, verdict);
         }
         return verdict;
     }

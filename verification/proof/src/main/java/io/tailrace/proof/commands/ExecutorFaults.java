@@ -219,11 +219,11 @@ final class ExecutorFaults {
 
     /** Ends the run if an executor has ended without being killed. */
     void requireAlive() {
-        for (ProofProcess executor : executors) {
-            if (!executor.isAlive()) {
-                throw executor.failure("ended with exit code " + executor.awaitExit(Duration.ZERO));
-            }
-        }
+        executors.forEach(ProofProcess::requireAlive);
+    }
+
+    void killExecutors() {
+        executors.forEach(ProofProcess::kill);
     }
 
     /** Must be the first fault: after a crash, a partition shares no transaction for its backlog, nor for 10 s. */

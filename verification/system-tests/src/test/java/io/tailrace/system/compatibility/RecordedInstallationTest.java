@@ -92,7 +92,7 @@ class RecordedInstallationTest {
      * its schema differs from this build's.
      */
     @ParameterizedTest
-    @CsvSource("installation-0.3.0.zip.gz, true")
+    @CsvSource({"installation-0.3.0.zip.gz, true", "installation-0.3.0.zip.gz, false"})
     void rowsSchedulesLimitsAndHistoryContinue(String recorded, boolean migrated, Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore(recorded, stack);
                 TestPipeline pipeline = migrated

@@ -111,7 +111,38 @@ interface Intervention extends SimulationStep {
         }
     }
 
-    /** Somebody sets the status of an unfinished command with UPDATE, which does not tell the router. */
+    /** Somebody deletes an unfinished command, and once the parts are idle inserts another with its id. */
+    record Reinsert(String row, String as, String script) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            ModelRow deleted = world.operator().delete(row);
+            if (deleted != null) {
+                world.runUntilIdle();
+                world.application().reinsert(deleted, as, script);
+            }
+        }
+    }
+
+    /** Somebody truncates the command table. */
+    record Truncate() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().truncate();
+        }
+    }
+
+    /** Kafka loses the commands that executors have not finished, and the operator runs {@code reconcile}. */
+    record LoseAndReconcile() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.publish(SimulatedPipeline.UNLIMITED, 0);
+            world.route(SimulatedPipeline.UNLIMITED);
+            world.loseDueCommands();
+            world.operator().reconcile();
+        }
+    }
+
+    /** Somebody sets the status of a due or dead command with UPDATE, which does not tell the router. */
     record SetStatus(String row, String status) implements Intervention {
         @Override
         public void apply(SimulatedPipeline world) throws SQLException {
@@ -124,6 +155,14 @@ interface Intervention extends SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) throws SQLException {
             world.operator().lock(row);
+        }
+    }
+
+    /** A transaction cancels a command, and stays open until {@link Unlock} rolls it back. */
+    record BeginCancel(String row) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            world.operator().beginCancel(row);
         }
     }
 

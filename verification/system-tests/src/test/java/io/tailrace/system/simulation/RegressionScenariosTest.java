@@ -13,6 +13,99 @@ import org.junit.jupiter.api.Test;
 class RegressionScenariosTest {
 
     private static final Map<String, String> SCENARIOS = Map.ofEntries(
+            Map.entry("a table that is truncated while commands are parked, scheduled and queued", """
+                    lanes 1000 exactly-once
+                    Limit 0
+                    Command r1 k1 PT0S -
+                    Command r2 k1 PT720H -
+                    Work
+                    Command r3 k1 PT0S -
+                    Truncate
+                    Command r4 k1 PT0S F
+                    """),
+            Map.entry("reconcile of lost commands, one of which is locked", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT0S -
+                    Command r2 k1 PT0S -
+                    Lock r1
+                    LoseAndReconcile
+                    Work
+                    """),
+            Map.entry("a command with the id of a deleted one", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT0S F
+                    Work
+                    Reinsert r1 r2 F
+                    """),
+            Map.entry("reconcile over a backlog whose first command fails", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT0S F
+                    Command r2 k1 PT0S -
+                    Command r3 k1 PT0S -
+                    Command r4 k1 PT0S -
+                    Reconcile
+                    """),
+            Map.entry("a locked command behind a retry", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT0S F
+                    Command r2 k1 PT0S -
+                    Command r3 k1 PT0S -
+                    Lock r2
+                    Work
+                    Pass PT1M
+                    Work
+                    """),
+            Map.entry("a parked command that is deleted", """
+                    lanes 1000 exactly-once
+                    Limit 0
+                    Command r1 k1 PT0S -
+                    Command r2 k1 PT0S -
+                    Work
+                    Delete r1
+                    """),
+            Map.entry("a scheduled and a queued command that are deleted", """
+                    lanes 1000 exactly-once
+                    Command r1 k1 PT720H -
+                    Command r2 k1 PT0S -
+                    Delete r1
+                    Delete r2
+                    """),
+            Map.entry("a paused event whose inbox row is deleted", """
+                    lanes 1000 exactly-once
+                    Event r1 k1 c -
+                    PauseEvents
+                    Work
+                    Delete r1
+                    """),
+            Map.entry("a cancellation that overtakes the reply of a paused command", """
+                    lanes 1000 exactly-once
+                    Pause k1
+                    Command r1 k1 PT0S -
+                    Command r2 k1 PT0S -
+                    Advance
+                    Cancel r1
+                    """),
+            Map.entry("a deletion that overtakes the reply of a command that stops its key", """
+                    lanes 1000 exactly-once
+                    Command r1 h1 PT0S R
+                    Command r2 h1 PT0S -
+                    Advance
+                    Delete r1
+                    """),
+            Map.entry("a command that stops its key and is cancelled with UPDATE", """
+                    lanes 1000 exactly-once
+                    Command r1 h1 PT0S R
+                    Command r2 h1 PT0S -
+                    Work
+                    SetStatus r1 CANCELLED
+                    """),
+            Map.entry("a command that stops its key and is revived with UPDATE", """
+                    lanes 1000 exactly-once
+                    Command r1 h1 PT0S R
+                    Command r2 h1 PT0S -
+                    Work
+                    SetStatus r1 PENDING
+                    """),
             Map.entry("lost and duplicate replies while a key is blocked", """
                     lanes 1000 exactly-once
                     Command r1 k1 PT0S FF

@@ -31,6 +31,10 @@ final class ScenarioGenerator {
     private static final Duration FOREVER = Duration.ofDays(36_500);
 
     private final SplittableRandom random;
+
+    /** Most scenarios are small, because a later step often mends by chance what an earlier one broke. */
+    private final boolean isSmall;
+
     private final List<String> keys;
     private final List<String> scripts;
     private final boolean hasScheduledRows;
@@ -41,12 +45,13 @@ final class ScenarioGenerator {
 
     private ScenarioGenerator(long seed) {
         this.random = new SplittableRandom(seed);
-        this.keys = nonEmptySubset(KEYS);
+        this.isSmall = random.nextInt(3) > 0;
+        this.keys = isSmall ? draw(KEYS, 1) : nonEmptySubset(KEYS);
         this.scripts = nonEmptySubset(List.of(SCRIPTS));
         this.hasScheduledRows = random.nextBoolean();
         this.hasLateReplies = random.nextBoolean();
         this.longestPass = random.nextBoolean() ? 1 : TIMES.size() - 1;
-        this.maxBurst = pick(new Integer[] {1, 3, 3, 8});
+        this.maxBurst = isSmall ? 5 : pick(new Integer[] {1, 3, 8});
     }
 
     static SimulationScenario of(long seed) {
@@ -58,8 +63,8 @@ final class ScenarioGenerator {
         boolean hasEvents = random.nextInt(3) == 0;
         boolean hasCommands = !hasEvents || random.nextBoolean();
         List<Supplier<SimulationStep>> troubles = new ArrayList<>();
-        troubles.addAll(subset(interventions(), pick(new Integer[] {2, 4, 6})));
-        troubles.addAll(subset(faults(atLeastOnce), pick(new Integer[] {3, 3, 10, 30})));
+        troubles.addAll(isSmall ? draw(interventions(), 1 + random.nextInt(2)) : subset(interventions(), 3));
+        troubles.addAll(isSmall ? draw(faults(atLeastOnce), random.nextInt(2)) : subset(faults(atLeastOnce), 3));
         if (hasEvents && random.nextBoolean()) {
             troubles.add(() -> new SimulationStep.AddPartitions(2 + random.nextInt(2)));
         }
@@ -68,21 +73,36 @@ final class ScenarioGenerator {
             steps.add(new SimulationStep.Limit(random.nextInt(3)));
             troubles.add(() -> new SimulationStep.Limit(random.nextInt(3)));
         }
-        for (int left = 4 + random.nextInt(30); left > 0; left--) {
+        if (random.nextInt(4) == 0) {
+            steps.add(hasCommands ? new Intervention.Pause(key()) : new Intervention.PauseEvents());
+        }
+        for (int left = 4 + random.nextInt(isSmall ? 6 : 30); left > 0; left--) {
             int choice = rows == 0 ? 0 : random.nextInt(6);
             if (choice == 0) {
                 for (int burst = random.nextInt(maxBurst); burst >= 0; burst--) {
                     steps.add(hasCommands && (!hasEvents || random.nextBoolean()) ? command() : event());
                 }
+                // Most troubles meet rows that already wait. This one meets them on their first way.
+                if (!troubles.isEmpty() && random.nextBoolean()) {
+                    steps.addAll(trouble(troubles));
+                }
             } else if (choice < 3 || troubles.isEmpty()) {
                 steps.add(work());
             } else {
-                SimulationStep step =
-                        troubles.get(random.nextInt(troubles.size())).get();
-                steps.addAll(step instanceof SimulationStep.AddPartitions ? betweenEvents(step) : List.of(step));
+                steps.addAll(trouble(troubles));
             }
         }
+        if (random.nextBoolean()) {
+            // The last trouble outlasts a retry.
+            steps.addAll(List.of(
+                    new SimulationStep.Work(), new SimulationStep.Pass(TIMES.get(1)), new SimulationStep.Work()));
+        }
         return new SimulationScenario(random.nextInt(3) == 0 ? 3 : 1_000, atLeastOnce, steps);
+    }
+
+    private List<SimulationStep> trouble(List<Supplier<SimulationStep>> troubles) {
+        SimulationStep step = troubles.get(random.nextInt(troubles.size())).get();
+        return step instanceof SimulationStep.AddPartitions ? betweenEvents(step) : List.of(step);
     }
 
     private List<Supplier<SimulationStep>> interventions() {
@@ -99,6 +119,8 @@ final class ScenarioGenerator {
                 () -> new Intervention.Delete(existingRowName()),
                 () -> new Intervention.SetStatus(existingRowName(), pick(new String[] {"PENDING", "CANCELLED"})),
                 () -> random.nextInt(4) == 0 ? new Intervention.Unlock() : new Intervention.Lock(existingRowName()),
+                () -> new Intervention.Reinsert(existingRowName(), newRowName(), script()),
+                () -> new Intervention.BeginCancel(existingRowName()),
                 Intervention.Reconcile::new,
                 Intervention.Upkeep::new);
     }
@@ -170,7 +192,7 @@ final class ScenarioGenerator {
 
     /** Most rows of a backlog succeed at once. */
     private String script() {
-        return random.nextInt(maxBurst) > 1 ? "" : scripts.get(random.nextInt(scripts.size()));
+        return random.nextInt(maxBurst) > 2 ? "" : scripts.get(random.nextInt(scripts.size()));
     }
 
     private String topic() {
@@ -183,7 +205,11 @@ final class ScenarioGenerator {
 
     /** People mostly deal with the rows that are stuck. */
     private String existingRowName() {
-        return random.nextInt(4) == 0 ? "r" + (1 + random.nextInt(rows)) : "#" + pick(new Integer[] {1, 1, 1, 2, 2, 3});
+        return random.nextInt(4) == 0 ? "r" + (1 + random.nextInt(rows)) : "#" + pick(new Integer[] {1, 1, 2, 2, 3});
+    }
+
+    private <T> List<T> draw(List<T> all, int count) {
+        return random.ints(count, 0, all.size()).mapToObj(all::get).toList();
     }
 
     private <T> List<T> subset(List<T> all, int oneIn) {

@@ -41,17 +41,23 @@ final class SimulatedApplication {
     }
 
     void insert(String name, String key, Duration delay, String script) throws SQLException {
-        insert(name, key, delay, script, "{}");
+        insert(add(name, ModelRow.idOf(name), key, script), delay, "{}");
     }
 
     void insertLarge(String name, String key, Duration delay) throws SQLException {
-        insert(name, key, delay, "", SimulatedRawRecords.LARGE_PLACEHOLDER);
+        insert(add(name, ModelRow.idOf(name), key, ""), delay, SimulatedRawRecords.LARGE_PLACEHOLDER);
     }
 
-    private void insert(String name, String key, Duration delay, String script, String payload) throws SQLException {
-        ModelRow row = add(name, ModelRow.idOf(name), key, script);
+    /** A record of the deleted row may still be under way, and then runs the new row in its place. */
+    void reinsert(ModelRow deleted, String name, String script) throws SQLException {
+        ModelRow row = add(name, deleted.id, deleted.key, script);
+        insert(row, Duration.ZERO, "{}");
+        row.reordered = true;
+    }
+
+    private void insert(ModelRow row, Duration delay, String payload) throws SQLException {
         row.reordered = !delay.isZero();
-        world.database().queryAndCommit(world.now(), INSERT, row.id, "run-" + key, key, runAt(delay), payload);
+        world.database().queryAndCommit(world.now(), INSERT, row.id, "run-" + row.key, row.key, runAt(delay), payload);
         world.captureWal();
     }
 
@@ -196,7 +202,7 @@ final class SimulatedApplication {
     @Nullable
     ModelRow find(String name) {
         if (!name.startsWith("#")) {
-            return rows.get(name);
+            return rows.containsKey(name) ? row(rows.get(name).id) : null;
         }
         return rows.values().stream()
                 .filter(row -> row.hasHandler() && row.effects == 0 && !row.cancelled && !DedupModel.owns(row))
@@ -221,6 +227,7 @@ final class SimulatedApplication {
     /** Removes all other rows from the model, because a failover has lost them. */
     void keepOnly(Set<ModelRow> surviving) {
         rows.values().removeIf(row -> !surviving.contains(row));
+        rows.values().stream().filter(row -> !row.isEvent()).forEach(row -> byId.put(row.id, row));
     }
 
     private String runAt(Duration delay) {

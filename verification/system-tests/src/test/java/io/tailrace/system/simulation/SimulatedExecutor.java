@@ -79,6 +79,10 @@ final class SimulatedExecutor {
         Objects.requireNonNull(topics.get(channel.source())).multiplyPartitions(factor);
     }
 
+    void loseFirstDispatches() {
+        Objects.requireNonNull(topics.get(channel.source())).readable().forEach(List::clear);
+    }
+
     InFlightRows inFlight() {
         Set<String> keys = new HashSet<>();
         Set<UUID> ids = new HashSet<>();
@@ -125,8 +129,8 @@ final class SimulatedExecutor {
         Connection connection = world.database().connectionAt(world.now());
         List<DueRecord> laterRecords = topic.stream()
                 .filter(each -> each.offset() > head.offset()
-                        && Objects.equals(each.row().orderingKey(), head.row().orderingKey())
-                        && !each.row().rejected())
+                        && Objects.equals(each.row().orderingKey(), head.row().orderingKey()))
+                .takeWhile(each -> !each.row().rejected())
                 .toList();
         Processed result = claimAndHandle(connection, head, laterRecords);
         if (end != End.UNSAID) {

@@ -4,6 +4,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.reconcile.SimulatedReconcile;
 import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
 
 /** Simulates somebody with the verbs and with {@code psql}, and records what the rows then owe. */
 final class SimulatedOperator {
@@ -49,14 +50,17 @@ final class SimulatedOperator {
         world.captureWal();
     }
 
-    void delete(String name) throws SQLException {
+    /** Returns the row if it is a command, and was deleted. */
+    @Nullable
+    ModelRow delete(String name) throws SQLException {
         ModelRow row = world.application().find(name);
         if (row == null) {
-            return;
+            return null;
         }
+        String status = null;
         if (!row.isEvent()) {
             String sql = "DELETE FROM tailrace.internal_command WHERE " + IS_UNFINISHED_COMMAND + " RETURNING status";
-            String status = world.database().queryAndCommit(world.now(), sql, row.id);
+            status = world.database().queryAndCommit(world.now(), sql, row.id);
             row.cancelled |= status != null;
             if ("DEAD".equals(status)) {
                 world.checker().excuseDeadLetter(row);
@@ -66,12 +70,20 @@ final class SimulatedOperator {
             row.requireSubscriptionRow().reordered = true;
         }
         world.captureWal();
+        return status == null ? null : row;
+    }
+
+    void truncate() throws SQLException {
+        unlock();
+        world.database().queryAndCommit(world.now(), "TRUNCATE tailrace.internal_command");
+        world.application().rows().stream().filter(row -> !row.isEvent()).forEach(row -> row.cancelled = true);
+        world.captureWal();
     }
 
     void setStatus(String name, String status) throws SQLException {
         ModelRow row = world.application().find(name);
-        String sql = "UPDATE tailrace.internal_command SET status = ? WHERE status <> ? AND " + IS_UNFINISHED_COMMAND
-                + " RETURNING id";
+        String sql = "UPDATE tailrace.internal_command SET status = ? WHERE status <> ? AND run_at <= now() AND "
+                + IS_UNFINISHED_COMMAND + " RETURNING id";
         if (row != null && world.database().queryAndCommit(world.now(), sql, status, status, row.id) != null) {
             row.cancelled = !status.equals("PENDING");
             row.reordered = true;
@@ -84,6 +96,13 @@ final class SimulatedOperator {
         ModelRow row = world.application().find(name);
         if (row != null) {
             locker.query(SimulatedPipeline.START, LOCK, row.id, row.id);
+        }
+    }
+
+    void beginCancel(String name) throws SQLException {
+        ModelRow row = world.application().find(name);
+        if (row != null) {
+            locker.query(SimulatedPipeline.START, "SELECT tailrace.cancel_command(?)", row.id);
         }
     }
 

@@ -171,7 +171,7 @@ final class SimulatedPipeline implements AutoCloseable {
                 .drainWal()
                 .forEach(entry -> byTransaction
                         .computeIfAbsent(entry.xid(), xid -> new ArrayList<>())
-                        .add(SimulatedRawRecords.command(entry)));
+                        .add(SimulatedRawRecords.command(entry, now())));
         byTransaction.values().forEach(engine::commit);
         onCommit();
     }
@@ -258,6 +258,10 @@ final class SimulatedPipeline implements AutoCloseable {
 
     void multiplyPartitions(int factor) {
         executors.get(1).multiplyPartitions(factor);
+    }
+
+    void loseDueCommands() {
+        executors.get(0).loseFirstDispatches();
     }
 
     void lowerMessageLimit() {

@@ -11,6 +11,7 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
+import java.time.Instant;
 
 /** Builds raw-topic records for the simulation, in the engine's format. */
 final class SimulatedRawRecords {
@@ -45,7 +46,7 @@ final class SimulatedRawRecords {
     }
 
     /** Builds the record for an inserted command or a control message. */
-    static TopicRecord command(SimulatedDatabase.WalEntry entry) {
+    static TopicRecord command(SimulatedDatabase.WalEntry entry, Instant committed) {
         JsonNode row;
         try {
             row = JSON.readTree(entry.content());
@@ -59,6 +60,7 @@ final class SimulatedRawRecords {
                         row.get("name").asText(),
                         key,
                         isControl ? RecordKind.CONTROL : RecordKind.COMMAND)
+                .put(HeaderName.CE_TIME, committed.toString())
                 .put(HeaderName.NOT_BEFORE, row.get("runAt").asLong());
         if (!isControl) {
             JsonNode payload = row.get("payload");

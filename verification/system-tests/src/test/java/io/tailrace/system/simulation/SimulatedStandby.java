@@ -14,13 +14,16 @@ final class SimulatedStandby {
 
     private static final String DUMP_TABLES = """
             SELECT json_build_array((SELECT coalesce(json_agg(c), '[]') FROM tailrace.internal_command c),
-                (SELECT coalesce(json_agg(d), '[]') FROM tailrace.delivery d))""";
+                (SELECT coalesce(json_agg(d), '[]') FROM tailrace.delivery d),
+                (SELECT coalesce(json_agg(d), '[]') FROM tailrace.deleted_command d))""";
 
     private static final String RESTORE_TABLES = """
             DELETE FROM tailrace.internal_command;
             DELETE FROM tailrace.delivery;
             INSERT INTO tailrace.internal_command SELECT * FROM json_populate_recordset(NULL::tailrace.internal_command, ?::json -> 0);
             INSERT INTO tailrace.delivery SELECT * FROM json_populate_recordset(NULL::tailrace.delivery, ?::json -> 1);
+            DELETE FROM tailrace.deleted_command;
+            INSERT INTO tailrace.deleted_command SELECT * FROM json_populate_recordset(NULL::tailrace.deleted_command, ?::json -> 2);
             DELETE FROM sim.log""";
 
     private record RowSnapshot(int effects, int failures, boolean cancelled) {}
@@ -82,7 +85,8 @@ final class SimulatedStandby {
         }
         CommitSnapshot last = snapshots.get(index);
         snapshots.subList(index + 1, snapshots.size()).clear();
-        world.database().queryAndCommit(world.now(), RESTORE_TABLES, last.tablesJson(), last.tablesJson());
+        world.database()
+                .queryAndCommit(world.now(), RESTORE_TABLES, last.tablesJson(), last.tablesJson(), last.tablesJson());
         world.engine().truncateWal(last.walSize());
         world.checker().rollBackTo(last.done());
         world.dedupModel().rollBackTo(last.entities());

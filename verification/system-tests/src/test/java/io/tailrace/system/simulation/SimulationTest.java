@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 @RealParts
 class SimulationTest {
 
-    private static final int SCENARIO_COUNT = Integer.getInteger("simulation.histories", TestSize.of(500, 1_000));
+    private static final int SCENARIO_COUNT = Integer.getInteger("simulation.histories", TestSize.of(1_500, 3_000));
 
     private static final Duration RUN_DURATION = Duration.parse(System.getProperty("simulation.time", "PT1M"));
 

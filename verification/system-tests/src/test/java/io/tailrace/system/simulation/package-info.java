@@ -11,10 +11,11 @@
  *
  * <h2>Steps</h2>
  *
- * {@link io.tailrace.system.simulation.SimulationStep} lists the actions and faults: application and operator calls,
+ * {@link io.tailrace.system.simulation.SimulationStep} lists the actions and faults: inserts, limits,
  * partial progress, crashes, stale state directories, failovers, clock skew, lowered limits, unavailable destinations,
  * rejected records, reloaded routes, altered publications and added partitions.
- * {@link io.tailrace.system.simulation.ScenarioGenerator} picks steps from a seed.
+ * {@link io.tailrace.system.simulation.Intervention} adds what people do meanwhile. For each seed, {@link
+ * io.tailrace.system.simulation.ScenarioGenerator} picks a few kinds of both.
  *
  * <p>Not simulated: partitions added to Tailrace's own topics (there is one router task), the engine's recovery
  * itself, and a failover that loses the completion of an event.
@@ -31,6 +32,7 @@
  *
  * <ul>
  *   <li>every due row finishes within four hours of the last fault; after a failover an event may take a day longer;
+ *   <li>keys move again without upkeep, unless a step has changed table, stores or clock behind the router's back;
  *   <li>no row is processed twice, every event follows the current routes, and every dead command has a dead letter;
  *   <li>the rows of a key finish in commit order, unless they were legitimately reordered;
  *   <li>no row uses more attempts than it had failures, or becomes a dead letter without a failure;

@@ -1,0 +1,137 @@
+package io.tailrace.proof.child;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.executor.handler.CommandContext;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.PayloadUnreadable;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.handler.TransactionContext;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Main class of a child JVM that runs an executor with a name for each combination of features. Arguments: {@link
+ * ChildSettings#arguments}.
+ */
+public final class SwarmMain {
+
+    public static final String SUBSCRIPTION = "swarm";
+
+    /** A row's id in {@code proof_swarm_mended} ends its rejections. */
+    public static final String CREATE_TABLES = """
+            CREATE TABLE proof_swarm_effect (id uuid NOT NULL, n bigint GENERATED ALWAYS AS IDENTITY);
+            CREATE INDEX ON proof_swarm_effect (id);
+            CREATE TABLE proof_swarm_mended (id uuid PRIMARY KEY)""";
+
+    private static final String LIMITED = "swarm.limited.*";
+
+    /** The period is just long enough for rows to be parked. */
+    private static final String RATE = "12/7s";
+
+    /** Kills cost attempts, which must not make a dead letter. */
+    private static final Map<String, Object> RETRY = Map.of("base", "300ms", "cap", "1s", "max-attempts", 100);
+
+    private SwarmMain() {}
+
+    /**
+     * The payload, which tells the handler what to do.
+     *
+     * @param fail how many attempts fail
+     * @param downUntil the epoch milliseconds until which the row's dependency is unavailable
+     */
+    public record Script(int fail, long downUntil, boolean rejects) {
+
+        public String toJson() {
+            return "{\"fail\": %s, \"downUntil\": %s, \"rejects\": %s}".formatted(fail, downUntil, rejects);
+        }
+    }
+
+    /** The name of a command or an event. An event always stops its key, and shares no transaction. */
+    public static String name(boolean isLimited, boolean stopsKey, boolean shares) {
+        return "swarm.%s.%s.%s"
+                .formatted(
+                        isLimited ? "limited" : "free", stopsKey ? "stops" : "continues", shares ? "shared" : "alone");
+    }
+
+    public static TailraceConfig config(ChildSettings common) {
+        Map<String, String> stops = Map.of("on-dead-letter", "halt-key");
+        return ChildSettings.read(common.file()
+                .set("kafka.properties", ChildSettings.shortSession("reconnect.backoff.max.ms", "500"))
+                .set("executor.retry", RETRY)
+                .set("executor.retry-by-name", Map.of("swarm.free.stops.*", stops, "swarm.limited.stops.*", stops))
+                .set(
+                        "subscriptions." + SUBSCRIPTION,
+                        Map.of("events", List.of("swarm.*"), "retry", RETRY, "on-dead-letter", "halt-key"))
+                .set("limits.swarm-commands", Map.of("commands", List.of(LIMITED), "rate", RATE, "per", "tenant"))
+                .set(
+                        "limits.swarm-events",
+                        Map.of("subscription", SUBSCRIPTION, "events", List.of(LIMITED), "rate", RATE)));
+    }
+
+    /** Runs until the JVM is killed or the executor fails. */
+    public static void main(String[] arguments) {
+        ParentChannel.open();
+        Clock clock = Clock.systemUTC();
+        Handlers handlers = Handlers.builder()
+                .add(new OfCommands(clock, false))
+                .add(new OfCommands(clock, true))
+                .add(new OfEvents(clock, SUBSCRIPTION))
+                .build();
+        CommandExecutor executor =
+                new CommandExecutor(config(ChildSettings.parse(arguments)), handlers, new SimpleMeterRegistry(), clock);
+        executor.start();
+        ParentChannel.reportHealth(executor, 20, health -> health.state().name());
+    }
+
+    private record OfCommands(Clock clock, boolean sharesTransaction) implements CommandHandler {
+
+        @Override
+        public Set<String> names() {
+            return Stream.of(false, true)
+                    .flatMap(limited -> Stream.of(false, true).map(stops -> name(limited, stops, sharesTransaction)))
+                    .collect(Collectors.toSet());
+        }
+
+        @Override
+        public Result handle(CommandContext command) throws SQLException, PayloadUnreadable {
+            return run(command, clock);
+        }
+    }
+
+    private record OfEvents(Clock clock, String subscription) implements EventHandler {
+
+        @Override
+        public Result handle(EventContext event) throws SQLException, PayloadUnreadable {
+            return run(event, clock);
+        }
+    }
+
+    /** Writes first, which exposes a missing rollback. */
+    private static Result run(TransactionContext row, Clock clock) throws SQLException, PayloadUnreadable {
+        Script script = row.payloadAs(Script.class);
+        SqlRunner.execute(row.connection(), "INSERT INTO proof_swarm_effect VALUES (?)", row.id());
+        if (clock.millis() < script.downUntil()) {
+            return Result.unavailable("proof", Duration.ofMillis(500));
+        }
+        if (row.attempt() <= script.fail()) {
+            return Result.failure("as it was told");
+        }
+        String mended = "SELECT FROM proof_swarm_mended WHERE id = '%s'".formatted(row.id());
+        return script.rejects()
+                        && SqlRunner.list(row.connection(), mended, any -> true).isEmpty()
+                ? Result.rejected("not yet")
+                : Result.success();
+    }
+}

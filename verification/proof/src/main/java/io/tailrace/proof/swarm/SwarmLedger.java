@@ -1,0 +1,103 @@
+package io.tailrace.proof.swarm;
+
+import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.proof.ProofResult;
+import io.tailrace.proof.child.SwarmMain;
+import io.tailrace.proof.delivery.ViolationExamples;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.UUID;
+
+/** Records what each row is owed by the README's guarantees, and compares that with the handlers' effects. */
+final class SwarmLedger {
+
+    /** {@code owed} is false if the row must not run, and null if it may. {@code n} is the order of the commits. */
+    private static final String CREATE = """
+            CREATE TABLE proof_swarm (id uuid PRIMARY KEY, channel text NOT NULL, key text NOT NULL, ordered boolean NOT NULL,
+                owed boolean DEFAULT true, n bigint GENERATED ALWAYS AS IDENTITY)""";
+
+    private static final String WITHOUT_EFFECT =
+            " FROM proof_swarm r WHERE owed AND NOT EXISTS (SELECT FROM proof_swarm_effect e WHERE e.id = r.id)";
+
+    /** The commands that schedules and replacements have inserted. */
+    private static final String ADOPT = """
+            INSERT INTO proof_swarm SELECT id, 'commands', ordering_key, false FROM tailrace.internal_command
+            WHERE starts_with(command_name, 'swarm.') ON CONFLICT DO NOTHING""";
+
+    private static final String DESCRIBE = "SELECT concat_ws(' ', channel, key, id)";
+
+    private static final String IS_UNFINISHED = """
+            id IN (SELECT id FROM tailrace.internal_command WHERE status IN ('PENDING', 'DEAD')
+                UNION ALL SELECT event_id FROM tailrace.delivery WHERE status IN ('PENDING', 'DEAD'))""";
+
+    private static final String DOUBLED = DESCRIBE
+            + " FROM proof_swarm r JOIN proof_swarm_effect USING (id) GROUP BY r.id HAVING count(*) > 1 OR NOT owed";
+
+    private static final String REORDERED = DESCRIBE + """
+             FROM (SELECT r.*, e.n < lag(e.n) OVER (PARTITION BY channel, key ORDER BY r.n) AS overtook
+                FROM proof_swarm r JOIN proof_swarm_effect e USING (id) WHERE ordered) effects WHERE overtook""";
+
+    static final String COUNT_OPEN = "SELECT count(*)" + WITHOUT_EFFECT;
+
+    private final Connection connection;
+
+    /** @param connection with auto-commit */
+    SwarmLedger(Connection connection) throws SQLException {
+        this.connection = connection;
+        SqlRunner.execute(connection, CREATE);
+        SqlRunner.execute(connection, SwarmMain.CREATE_TABLES);
+    }
+
+    void add(UUID id, String channel, String key, boolean isOrdered) throws SQLException {
+        SqlRunner.execute(connection, "INSERT INTO proof_swarm VALUES (?, ?, ?, ?)", id, channel, key, isOrdered);
+    }
+
+    void adoptOtherCommands() throws SQLException {
+        SqlRunner.execute(connection, ADOPT);
+    }
+
+    /** The oldest rows that have not run yet. */
+    List<String> oldestOpen(int count) throws SQLException {
+        return texts("SELECT id" + WITHOUT_EFFECT + " ORDER BY n LIMIT " + count);
+    }
+
+    void mustNotRun(String id) throws SQLException {
+        update("owed = false", id);
+    }
+
+    void needNotRun(String id) throws SQLException {
+        update("owed = nullif(owed, true)", id);
+    }
+
+    void mayBeOvertaken(String id) throws SQLException {
+        update("ordered = false", id);
+    }
+
+    private void update(String assignment, String id) throws SQLException {
+        SqlRunner.execute(connection, "UPDATE proof_swarm SET " + assignment + " WHERE id = ?::uuid", id);
+    }
+
+    void addChecks(ProofResult verdict) throws SQLException {
+        verdict.expectNonZero(
+                "swarmEffects",
+                Long.parseLong(texts("SELECT count(*) FROM proof_swarm_effect").get(0)),
+                "No row ran beside an operator's actions, so those are untested.");
+        addCheck(verdict, "swarmMissing", DESCRIBE + WITHOUT_EFFECT + " AND NOT " + IS_UNFINISHED);
+        addCheck(verdict, "swarmDuplicated", DOUBLED);
+        addCheck(verdict, "swarmOrderViolations", REORDERED);
+        addCheck(verdict, "swarmStranded", DESCRIBE + WITHOUT_EFFECT + " AND " + IS_UNFINISHED + " ORDER BY n");
+    }
+
+    private void addCheck(ProofResult verdict, String name, String query) throws SQLException {
+        List<String> rows = texts(query);
+        verdict.addViolations(name, rows.size());
+        verdict.addExamples(ViolationExamples.first(rows).stream()
+                .map(row -> name + ": " + row)
+                .toList());
+    }
+
+    private List<String> texts(String query) throws SQLException {
+        return SqlRunner.list(connection, query, row -> row.getString(1));
+    }
+}

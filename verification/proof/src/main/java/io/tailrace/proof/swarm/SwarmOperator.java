@@ -1,0 +1,219 @@
+package io.tailrace.proof.swarm;
+
+import io.tailrace.contract.Health;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.reconcile.Reconciliation;
+import io.tailrace.operations.replay.DeadLetterAdmin;
+import io.tailrace.operations.replay.Replay;
+import io.tailrace.proof.ProofProcess;
+import io.tailrace.proof.Testbed;
+import io.tailrace.proof.child.SwarmMain;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+
+/** Does what people do to rows that are under way, and tells the ledger what follows from it. Not thread-safe. */
+final class SwarmOperator implements AutoCloseable {
+
+    enum Action {
+        CANCEL,
+        RUN_NOW,
+        RESCHEDULE,
+        REPLACE,
+        DELETE,
+        LOCK,
+        PAUSE,
+        STEER_SCHEDULE,
+        REPLAY,
+        SKIP,
+        DISCARD,
+        RECONCILE,
+        RESTART
+    }
+
+    private static final List<String> CHANNELS = List.of(Topics.COMMANDS, SwarmMain.SUBSCRIPTION);
+
+    /** People mostly deal with the rows that are stuck. */
+    private static final int CANDIDATES = 4;
+
+    private static final String DELETE = """
+            DELETE FROM tailrace.internal_command WHERE id = (SELECT id FROM tailrace.internal_command
+                WHERE id = '%s' AND status IN ('PENDING', 'DEAD') FOR UPDATE SKIP LOCKED) RETURNING 'OK'""";
+
+    private static final String LOCK = """
+            SELECT (SELECT 1 FROM tailrace.internal_command WHERE id = '%1$s' FOR KEY SHARE SKIP LOCKED),
+                (SELECT 1 FROM tailrace.delivery WHERE event_id = '%1$s' FOR KEY SHARE SKIP LOCKED)""";
+
+    private static final String PAUSE_OR_RESUME =
+            "SELECT tailrace.%1$s_commands('swarm.*'), tailrace.%1$s_events('" + SwarmMain.SUBSCRIPTION + "')";
+
+    private static final List<String> SCHEDULE_FUNCTIONS =
+            List.of("pause_schedule", "resume_schedule", "run_schedule_now");
+
+    private final Testbed testbed;
+    private final Connection connection;
+    private final Connection locker;
+    private final SwarmLedger ledger;
+    private final Random random;
+    private final TailraceConfig config;
+    private final DeadLetterAdmin deadLetters;
+    private final List<ProofProcess> executors = new ArrayList<>();
+    private int requests;
+
+    /** Starts two executors, and waits until they run. */
+    SwarmOperator(Testbed testbed, Connection connection, SwarmLedger ledger, Random random) throws SQLException {
+        this.testbed = testbed;
+        this.connection = connection;
+        this.ledger = ledger;
+        this.random = random;
+        this.config = SwarmMain.config(testbed.childSettings());
+        this.deadLetters = new DeadLetterAdmin(config);
+        executors.addAll(List.of(start(0), start(1)));
+        executors.forEach(executor -> executor.awaitReport(Health.State.READY.name()));
+        this.locker = testbed.sql.connect();
+        locker.setAutoCommit(false);
+    }
+
+    private ProofProcess start(int number) {
+        return testbed.start(
+                "swarm-executor-" + number,
+                SwarmMain.class,
+                "192m",
+                testbed.childSettings().arguments());
+    }
+
+    /** Returns whether the action found something to act on. */
+    boolean perform(Action action) throws SQLException {
+        List<String> open = ledger.oldestOpen(CANDIDATES);
+        if (open.isEmpty()) {
+            return false;
+        }
+        String id = pick(open);
+        return switch (action) {
+            case CANCEL -> change("SELECT tailrace.cancel_command('%s')", id, ledger::mustNotRun);
+            case RUN_NOW -> change("SELECT tailrace.run_command_now('%s')", id, unchanged -> {});
+            case RESCHEDULE ->
+                change("SELECT tailrace.reschedule_command('%s', now() + '2 s')", id, ledger::mayBeOvertaken);
+            case REPLACE -> change("SELECT outcome FROM tailrace.replace_command('%s')", id, ledger::mustNotRun);
+            case DELETE -> change(DELETE, id, ledger::mustNotRun);
+            case LOCK -> run(locker, random.nextInt(4) == 0 ? "ROLLBACK" : LOCK.formatted(id));
+            case PAUSE -> run(connection, PAUSE_OR_RESUME.formatted(pick(List.of("pause", "resume"))));
+            case STEER_SCHEDULE ->
+                run(connection, "SELECT tailrace.%s('%s')".formatted(pick(SCHEDULE_FUNCTIONS), SwarmWorkload.SCHEDULE));
+            case REPLAY -> replayAll();
+            case SKIP -> onDeadLetter(deadLetters::skip, ledger::mayBeOvertaken);
+            // The row may have been replayed and completed before its dead letter is removed.
+            case DISCARD -> onDeadLetter(deadLetters::discard, ledger::needNotRun);
+            case RECONCILE ->
+                new Reconciliation(config, Clock.systemUTC())
+                        .run(Optional.empty(), false).stream().anyMatch(counts -> counts.pending() > 0);
+            case RESTART -> restart(random.nextInt(executors.size()));
+        };
+    }
+
+    private interface Consequence {
+        void record(String id) throws SQLException;
+    }
+
+    private interface DeadLetterVerb {
+        Replay.ActionReport run(String channel, DeadLetterFilter filter, Replay.OperatorRequest request);
+    }
+
+    private boolean change(String query, String id, Consequence consequence) throws SQLException {
+        boolean isDone = SqlRunner.list(connection, query.formatted(id), row -> row.getString(1))
+                .contains("OK");
+        if (isDone) {
+            consequence.record(id);
+            ledger.adoptOtherCommands();
+        }
+        return isDone;
+    }
+
+    private static boolean run(Connection session, String sql) throws SQLException {
+        SqlRunner.execute(session, sql);
+        return true;
+    }
+
+    /** Leaves an executor alone that is still starting. */
+    private boolean restart(int number) {
+        if (!executors.get(number).hasReported(Health.State.READY.name())) {
+            return false;
+        }
+        executors.get(number).kill();
+        executors.set(number, start(number));
+        return true;
+    }
+
+    private boolean onDeadLetter(DeadLetterVerb verb, Consequence consequence) throws SQLException {
+        boolean isDone = false;
+        for (String channel : CHANNELS) {
+            List<String> dead = deadRows(channel);
+            if (!dead.isEmpty()) {
+                String id = pick(dead);
+                if (!verb.run(channel, DeadLetterFilter.ofRows(Set.of(id)), request())
+                        .rows()
+                        .isEmpty()) {
+                    consequence.record(id);
+                    isDone = true;
+                }
+            }
+        }
+        return isDone;
+    }
+
+    /** Mends the cause of every dead row, and replays those whose dead letter has been written. */
+    boolean replayAll() throws SQLException {
+        boolean isDone = false;
+        for (String channel : CHANNELS) {
+            List<String> dead = deadRows(channel);
+            for (String id : dead) {
+                SqlRunner.execute(
+                        connection, "INSERT INTO proof_swarm_mended VALUES (?::uuid) ON CONFLICT DO NOTHING", id);
+            }
+            isDone |= !dead.isEmpty()
+                    && !deadLetters
+                            .replay(channel, DeadLetterFilter.ofRows(Set.copyOf(dead)), request())
+                            .rows()
+                            .isEmpty();
+        }
+        return isDone;
+    }
+
+    private List<String> deadRows(String channel) throws SQLException {
+        String query = channel.equals(Topics.COMMANDS)
+                ? "SELECT id FROM tailrace.internal_command JOIN proof_swarm USING (id) WHERE status = 'DEAD'"
+                : "SELECT event_id FROM tailrace.delivery WHERE status = 'DEAD'";
+        return SqlRunner.list(connection, query, row -> row.getString(1));
+    }
+
+    private Replay.OperatorRequest request() {
+        return new Replay.OperatorRequest("swarm-" + ++requests, "tailrace prove commands", false);
+    }
+
+    private String pick(List<String> values) {
+        return values.get(random.nextInt(values.size()));
+    }
+
+    /** Releases the locks and ends the pauses. */
+    void endTrouble() throws SQLException {
+        locker.rollback();
+        run(connection, PAUSE_OR_RESUME.formatted("resume"));
+    }
+
+    void requireExecutorsAlive() {
+        executors.forEach(ProofProcess::requireAlive);
+    }
+
+    @Override
+    public void close() throws SQLException {
+        locker.close();
+    }
+}

@@ -1,0 +1,100 @@
+package io.tailrace.proof.swarm;
+
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.proof.ProofAbortedException;
+import io.tailrace.proof.ProofResult;
+import io.tailrace.proof.Testbed;
+import io.tailrace.proof.load.EnumCounts;
+import io.tailrace.proof.swarm.SwarmOperator.Action;
+import io.tailrace.proof.swarm.SwarmWorkload.Feature;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Runs rounds of rows and actions. After each, the trouble ends and every key must move again. No upkeep runs, because
+ * it would repair a stranded key and so hide it. Not thread-safe.
+ */
+public final class SwarmRounds {
+
+    private static final int STEPS = 30;
+    private static final int MAX_REST_MS = 400;
+
+    private final Testbed testbed;
+    private final Runnable supervise;
+    private final Random random;
+    private final EnumCounts<Action> performed = new EnumCounts<>(Action.class);
+
+    /**
+     * @param testbed with a running engine and router, and no executor
+     * @param supervise throws if the proof cannot go on
+     */
+    public SwarmRounds(Testbed testbed, long seed, Runnable supervise) {
+        this.testbed = testbed;
+        this.supervise = supervise;
+        this.random = new Random(seed);
+    }
+
+    /** Ends early if a round leaves rows behind, because each later round would wait for them too. */
+    public void run(int rounds, ProofResult verdict) throws SQLException {
+        try (Connection connection = testbed.sql.connect()) {
+            SwarmLedger ledger = new SwarmLedger(connection);
+            try (SwarmOperator operator =
+                    new SwarmOperator(testbed, connection, ledger, new Random(random.nextLong()))) {
+                int round = 0;
+                do {
+                    List<Feature> features = subset(Feature.values(), 2);
+                    List<Action> actions = subset(Action.values(), 3);
+                    testbed.log(
+                            "Round %d of %d: %s with %s".formatted(++round, rounds, names(features), names(actions)));
+                    play(new SwarmWorkload(connection, ledger, round, Set.copyOf(features), random), operator, actions);
+                    ledger.adoptOtherCommands();
+                } while (drain(operator) && round < rounds);
+                verdict.put("swarmRounds", round);
+            }
+            verdict.put("swarmActions", performed.byKey());
+            ledger.addChecks(verdict);
+        }
+    }
+
+    private void play(SwarmWorkload workload, SwarmOperator operator, List<Action> actions) throws SQLException {
+        for (int step = 0; step < STEPS; step++) {
+            // The last steps insert nothing, because a new row can wake a stranded key.
+            if (step == 0 || (step < STEPS * 2 / 3 && random.nextBoolean())) {
+                workload.insertBurst();
+            }
+            Action action = actions.get(random.nextInt(actions.size()));
+            if (operator.perform(action)) {
+                performed.add(action);
+            }
+            Wait.millis(random.nextInt(MAX_REST_MS));
+        }
+        workload.finish();
+        operator.endTrouble();
+    }
+
+    private boolean drain(SwarmOperator operator) throws SQLException {
+        return testbed.awaitZero(SwarmLedger.COUNT_OPEN, () -> {
+            supervise.run();
+            operator.requireExecutorsAlive();
+            try {
+                operator.replayAll();
+            } catch (SQLException e) {
+                throw new ProofAbortedException(e);
+            }
+        });
+    }
+
+    private <T> List<T> subset(T[] all, int oneIn) {
+        List<T> some = Stream.of(all).filter(each -> random.nextInt(oneIn) == 0).toList();
+        return some.isEmpty() ? List.of(all) : some;
+    }
+
+    private static String names(List<? extends Enum<?>> values) {
+        return values.stream().map(EnumCounts::key).collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,111 @@
+package io.tailrace.proof.swarm;
+
+import io.tailrace.contract.name.Topics;
+import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.proof.child.SwarmMain;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/** Inserts the rows of one round, which use only that round's features. Not thread-safe. */
+final class SwarmWorkload {
+
+    enum Feature {
+        RETRIES,
+        OUTAGES,
+        DEAD_LETTERS,
+        STOPPED_KEYS,
+        RUN_AT,
+        LIMITS,
+        SCHEDULES,
+        SUBSCRIPTIONS,
+        SHARED_TRANSACTIONS,
+        TENANTS
+    }
+
+    static final String SCHEDULE = "swarm";
+
+    private static final int MAX_BURST = 12;
+
+    /** Enough to be parked, and few enough for a round to end within three periods of the rate. */
+    private static final int MAX_LIMITED_ROWS = 24;
+
+    private static final String INSERT_COMMAND = """
+            INSERT INTO tailrace.internal_command (id, command_name, ordering_key, tenant_id, payload, run_at)
+            VALUES (?, ?, ?, ?, ?::json, now() + ? * interval '1 ms')""";
+
+    private static final String INSERT_EVENT =
+            "INSERT INTO tailrace.outbox (id, event_name, ordering_key, tenant_id, payload) VALUES (?, ?, ?, ?, ?::json)";
+
+    private static final String DECLARE =
+            "SELECT tailrace.declare_schedule(?, ?, every => '1 s', ordering_key => ?, payload => ?::json)";
+
+    private final Connection connection;
+    private final SwarmLedger ledger;
+    private final Set<Feature> features;
+    private final Random random;
+    private final Clock clock = Clock.systemUTC();
+    private final List<String> keys;
+    private int limitedRows;
+
+    SwarmWorkload(Connection connection, SwarmLedger ledger, int round, Set<Feature> features, Random random)
+            throws SQLException {
+        this.connection = connection;
+        this.ledger = ledger;
+        this.features = features;
+        this.random = random;
+        this.keys = IntStream.rangeClosed(0, random.nextInt(4))
+                .mapToObj(i -> "round-" + round + "/" + i)
+                .toList();
+        if (features.contains(Feature.SCHEDULES)) {
+            String payload = new SwarmMain.Script(0, 0, false).toJson();
+            SqlRunner.execute(connection, DECLARE, SCHEDULE, SwarmMain.name(false, false, false), keys.get(0), payload);
+        }
+    }
+
+    /** Inserts some rows of one key in one transaction. */
+    void insertBurst() throws SQLException {
+        String key = keys.get(random.nextInt(keys.size()));
+        boolean areEvents = uses(Feature.SUBSCRIPTIONS, 2);
+        connection.setAutoCommit(false);
+        for (int left = random.nextInt(MAX_BURST); left >= 0; left--) {
+            insert(key, areEvents);
+        }
+        connection.setAutoCommit(true);
+    }
+
+    private void insert(String key, boolean isEvent) throws SQLException {
+        UUID id = new UUID(random.nextLong(), random.nextLong());
+        boolean stopsKey = uses(Feature.STOPPED_KEYS, 15);
+        boolean continues = !stopsKey && !isEvent && uses(Feature.DEAD_LETTERS, 10);
+        boolean isLimited = uses(Feature.LIMITS, 1) && limitedRows++ < MAX_LIMITED_ROWS;
+        String name = SwarmMain.name(isLimited, stopsKey, uses(Feature.SHARED_TRANSACTIONS, 1));
+        String tenant = uses(Feature.TENANTS, 2) ? "tenant-" + random.nextInt(2) : null;
+        String payload = new SwarmMain.Script(
+                        uses(Feature.RETRIES, 6) ? 1 + random.nextInt(2) : 0,
+                        uses(Feature.OUTAGES, 10) ? clock.millis() + random.nextInt(3_000) : 0,
+                        stopsKey || continues)
+                .toJson();
+        if (isEvent) {
+            SqlRunner.execute(connection, INSERT_EVENT, id, name, key, tenant, payload);
+            ledger.add(id, SwarmMain.SUBSCRIPTION, key, true);
+        } else {
+            int delayMs = uses(Feature.RUN_AT, 5) ? random.nextInt(3_000) : 0;
+            SqlRunner.execute(connection, INSERT_COMMAND, id, name, key, tenant, payload, delayMs);
+            ledger.add(id, Topics.COMMANDS, key, delayMs == 0 && !continues);
+        }
+    }
+
+    private boolean uses(Feature feature, int oneIn) {
+        return features.contains(feature) && random.nextInt(oneIn) == 0;
+    }
+
+    void finish() throws SQLException {
+        SqlRunner.execute(connection, "SELECT tailrace.remove_schedule(?)", SCHEDULE);
+    }
+}
