@@ -31,7 +31,7 @@ public final class ConnectFailure extends SQLException {
 
     private static final String INVALID_AUTHORIZATION = "28000";
     private static final String PASSWORD_FIX =
-            "check source.user and source.password; a ${file:…} is read at each login, other values at a restart";
+            "check source.user and source.password; a ${file:…} or a DataSource is read at each login, other values at a restart";
     private static final String CLIENT_KEY_FIX =
             "check source.sslcert, source.sslkey and source.sslpassword; a PEM key must be unencrypted PKCS#8 in a file of mode 0600";
     private static final String POOLER_FIX =
@@ -145,7 +145,7 @@ public final class ConnectFailure extends SQLException {
             return PASSWORD_FIX;
         }
         if (state.startsWith("28")) {
-            return "check source.user: the role must exist and have LOGIN";
+            return "check source.user, or the DataSource that supplies it: the role must exist and have LOGIN";
         }
         if (errorText.contains("unsupported startup parameter")) {
             return "remove it from source.properties, or add it to the pooler's ignore_startup_parameters";

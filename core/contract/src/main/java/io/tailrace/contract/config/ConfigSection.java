@@ -110,13 +110,14 @@ final class ConfigSection {
         }
     }
 
-    /** Wraps a key's resolved value in a secret that can reread its files. */
+    /** Wraps a key's resolved value in a secret that can reread its files, unless an integration has given a secret. */
     Secret secret(String name, String text) {
-        return report.placeholders.secret(String.valueOf(node.get(name)), text);
+        Object raw = node.get(name);
+        return raw instanceof Secret given ? given : report.placeholders.secret(String.valueOf(raw), text);
     }
 
-    boolean referencesFile(String name) {
-        return PlaceholderResolver.referencesFile(String.valueOf(node.get(name)));
+    boolean mayChange(String name) {
+        return node.get(name) instanceof Secret || PlaceholderResolver.referencesFile(String.valueOf(node.get(name)));
     }
 
     private String textOf(ConfigKey<?> key) throws InvalidValueException {
@@ -127,7 +128,7 @@ final class ConfigSection {
                     "must be a single value (" + key.type().displayName() + ")");
         }
         if (raw != null) {
-            return raw.toString();
+            return raw instanceof Secret given ? given.reveal().replace("${", "$${") : raw.toString();
         }
         if (node.containsKey(name)) {
             throw new InvalidValueException("has no value");

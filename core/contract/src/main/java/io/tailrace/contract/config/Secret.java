@@ -24,12 +24,21 @@ public final class Secret {
         return new Secret(value, Optional::empty);
     }
 
+    /**
+     * Wraps a value that may change.
+     *
+     * @param reread is called on any thread, and returns empty while the value cannot be read
+     */
+    public static Secret of(String value, Supplier<Optional<String>> reread) {
+        return new Secret(value, reread);
+    }
+
     /** Returns the value as of the time the configuration was read. */
     public String reveal() {
         return value;
     }
 
-    /** Rereads a file-backed value for a new login. Returns the last known value while a file is unreadable. */
+    /** Rereads a changing value for a new login. Returns the last known value while it is unreadable. */
     public String current() {
         reread.get().ifPresent(read -> latest = read);
         return latest;

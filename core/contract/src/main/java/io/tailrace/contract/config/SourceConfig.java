@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * @param sslMode disable, allow, prefer, require, verify-ca or verify-full
  * @param tables the schema and table names
  * @param properties additional JDBC driver properties: the configured TLS keys, {@code source.properties}, and {@code
- *     user} if it comes from a file
+ *     user} if it may change
  */
 public record SourceConfig(
         String name,
@@ -98,11 +98,13 @@ public record SourceConfig(
 
     /** Returns the JDBC URL, without credentials. */
     public String jdbcUrl() {
-        return "jdbc:postgresql://%s:%s/%s?sslmode=%s"
+        return "jdbc:postgresql://%s:%s/%s?sslmode=%s%s"
                 .formatted(
                         host,
                         port,
                         java.net.URLEncoder.encode(database, java.nio.charset.StandardCharsets.UTF_8),
-                        sslMode);
+                        sslMode,
+                        // The driver would take the first host that answers, even a standby.
+                        host.contains(",") ? "&targetServerType=preferPrimary" : "");
     }
 }

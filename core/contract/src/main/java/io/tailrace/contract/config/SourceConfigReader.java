@@ -55,7 +55,7 @@ final class SourceConfigReader {
     private static Value<SourceConfig> readSource(ConfigSection section) {
         Value<String> user = section.value(ConfigKeys.SOURCE_USER);
         Map<String, Secret> properties = readProperties(section);
-        if (user.orNull() != null && section.referencesFile("user")) {
+        if (user.orNull() != null && section.mayChange("user")) {
             // Secret stores may rotate the user together with the password.
             properties.put("user", section.secret("user", user.get()));
         }

@@ -2,6 +2,7 @@ package io.tailrace.spring;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.Problem;
+import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigCustomizer;
@@ -13,8 +14,10 @@ import io.tailrace.spring.settings.SpringSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -48,7 +51,7 @@ final class ConfigLoader {
         try {
             Tailrace.Builder builder = read(location, root -> {
                 settings.applyTo(root);
-                customizers.forEach(customizer -> customizer.customize(root));
+                customizers.forEach(customizer -> customize(root, customizer));
                 addDefaults(root);
                 loaded = root;
             });
@@ -63,6 +66,26 @@ final class ConfigLoader {
             Map<String, Object> root = loaded;
             TailraceConfig valid = root == null ? null : EarlyCheck.validPart(root, problems);
             throw settings.refusal(location, problems, new EarlyCheck(context).problems(valid, true));
+        }
+    }
+
+    /** Shows a customizer the pool's login as texts. The login goes on following the pool unless the customizer changes it. */
+    private static void customize(Map<String, Object> root, ConfigCustomizer customizer) {
+        Map<List<String>, Secret> following = new HashMap<>();
+        Map<List<String>, String> shown = new HashMap<>();
+        for (List<String> path : List.of(List.of("source", "user"), List.of("source", "password"))) {
+            if (SettingsTree.get(root, path) instanceof Secret secret) {
+                following.put(path, secret);
+                if (!secret.reveal().isEmpty()) {
+                    shown.put(path, secret.reveal().replace("${", "$${"));
+                }
+                SettingsTree.put(root, path, shown.get(path));
+            }
+        }
+        customizer.customize(root);
+        if (following.keySet().stream()
+                .allMatch(path -> Objects.equals(shown.get(path), SettingsTree.get(root, path)))) {
+            following.forEach((path, secret) -> SettingsTree.put(root, path, secret));
         }
     }
 

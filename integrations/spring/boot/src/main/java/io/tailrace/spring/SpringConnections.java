@@ -10,9 +10,6 @@ import java.util.Set;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.postgresql.Driver;
-import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -55,9 +52,16 @@ public final class SpringConnections {
                     .removeIf(key ->
                             ADDRESS_KEYS.containsValue(key) || LOGIN_KEYS.contains(key) || key.equals("properties"));
         }
-        if (!hasAddress(root, source)) {
-            fillSource(root, source, parse(url, user, password, pool));
+        if (hasAddress(root, source)) {
+            return;
         }
+        var own = new PoolSettings(pool);
+        String ownUrl = own.url();
+        // The pool's own properties, such as spring.datasource.hikari.username, override the general ones.
+        Properties driver = isFromProperties(details) && ownUrl != null
+                ? own.parse(ownUrl, either(own.user(), user), either(own.password(), password))
+                : null;
+        fillSource(root, source, driver == null ? own.parse(url, user, password) : driver, own);
     }
 
     /** Takes a missing address from a data source that the application has built itself. */
@@ -66,31 +70,38 @@ public final class SpringConnections {
         if (hasAddress(root, source)) {
             return;
         }
-        DataSource pool = chosen.get();
-        BeanWrapper bean = PropertyAccessorFactory.forBeanPropertyAccess(HikariPools.target(pool));
-        String url = property(bean, "jdbcUrl", "url");
+        var own = new PoolSettings(chosen.get());
+        String url = own.url();
         if (url != null) {
-            fillSource(root, source, parse(url, property(bean, "username", "user"), property(bean, "password"), pool));
+            fillSource(root, source, own.parse(url, own.user(), own.password()), own);
         }
     }
 
-    private static @Nullable String property(BeanWrapper bean, String... names) {
-        for (String name : names) {
-            if (bean.isReadableProperty(name) && bean.getPropertyValue(name) instanceof String value) {
-                return value;
-            }
-        }
-        return null;
+    private static @Nullable String either(@Nullable String first, @Nullable String second) {
+        return first == null ? second : first;
     }
 
     private static boolean hasAddress(Map<String, Object> root, Map<String, Object> source) {
         return root.containsKey("sources") || ADDRESS_KEYS.values().stream().anyMatch(source::containsKey);
     }
 
-    private static void fillSource(Map<String, Object> root, Map<String, Object> source, Properties driver) {
+    private static void fillSource(
+            Map<String, Object> root, Map<String, Object> source, @Nullable Properties driver, PoolSettings pool) {
+        if (driver == null || driver.containsKey("socketFactory")) {
+            // The URL may contain a password.
+            throw new StartRefused(
+                    "the DataSource's URL is not a jdbc:postgresql URL without a socketFactory: set source.host, source.database and source.user under tailrace");
+        }
+        if (driver.getProperty("ssl", "false").matches("(?i)true|")) {
+            driver.putIfAbsent("sslmode", "verify-full");
+        }
         if (source.containsKey("user")) {
             driver.remove("password");
+        } else if (!source.containsKey("password") && driver.containsKey("user")) {
+            source.put("user", pool.follow(driver, "user"));
+            source.put("password", pool.follow(driver, "password"));
         }
+        putHosts(source, driver);
         Map<String, Object> properties = copy(source.get("properties"));
         for (String name : driver.stringPropertyNames()) {
             String value = escape(driver.getProperty(name));
@@ -105,25 +116,15 @@ public final class SpringConnections {
         root.put("source", source);
     }
 
-    private static Properties parse(String url, @Nullable String user, @Nullable String password, DataSource pool) {
-        Properties defaults = new Properties();
-        if (user != null) {
-            defaults.put("user", user);
+    /** In a list of hosts, each has its port beside it, except that the last takes the key {@code port}. */
+    private static void putHosts(Map<String, Object> source, Properties driver) {
+        String[] hosts = driver.getProperty("PGHOST", "").split(",", -1);
+        String[] ports = driver.getProperty("PGPORT", "").split(",", -1);
+        for (int i = 0; i < hosts.length - 1; i++) {
+            hosts[i] += ":" + ports[Math.min(i, ports.length - 1)];
         }
-        if (password != null) {
-            defaults.put("password", password);
-        }
-        HikariPools.driverProperties(pool).forEach((name, value) -> defaults.put(name, value.toString()));
-        Properties driver = Driver.parseURL(url, defaults);
-        if (driver == null || driver.getProperty("PGHOST", "").contains(",") || driver.containsKey("socketFactory")) {
-            // The URL may contain a password.
-            throw new StartRefused(
-                    "the DataSource's URL is not a jdbc:postgresql URL with one host and no socketFactory: set source.host, source.database and source.user under tailrace");
-        }
-        if (driver.getProperty("ssl", "false").matches("(?i)true|")) {
-            driver.putIfAbsent("sslmode", "verify-full");
-        }
-        return driver;
+        source.put("host", escape(String.join(",", hosts)));
+        source.put("port", ports[ports.length - 1]);
     }
 
     /** Fills the section {@code kafka}. Of the client properties, only the security settings are used. */

@@ -40,7 +40,7 @@ class ConnectionsTest {
                     assertThat(config.source().jdbcUrl())
                             .isEqualTo("jdbc:postgresql://db.invalid:6000/shop?sslmode=verify-full");
                     assertThat(config.source().password().reveal()).isEqualTo("${x");
-                    assertThat(config.source().properties()).containsOnlyKeys("channelBinding", "sslrootcert");
+                    assertThat(config.source().properties()).containsOnlyKeys("channelBinding", "sslrootcert", "user");
                     assertThat(config.kafka().bootstrapServers()).isEqualTo("kafka.invalid:9092");
                     assertThat(config.kafka().properties())
                             .isEqualTo(Map.of("security.protocol", "SASL_SSL", "sasl.mechanism", "PLAIN"));
@@ -60,10 +60,16 @@ class ConnectionsTest {
     }
 
     @Test
-    void refusesSeveralHosts() throws IOException {
+    void takesSeveralHosts() throws IOException {
         withFile("")
-                .withPropertyValues("spring.datasource.url=jdbc:postgresql://a.invalid,b.invalid/shop")
-                .run(context -> assertThat(context).getFailure().hasMessageContaining("set source.host"));
+                .withPropertyValues(
+                        "spring.datasource.url=jdbc:postgresql://a.invalid:6000,b.invalid/shop?targetServerType=primary")
+                .run(
+                        context -> assertThat(context.getBean(TailraceConfig.class)
+                                        .source()
+                                        .jdbcUrl())
+                                .isEqualTo(
+                                        "jdbc:postgresql://a.invalid:6000,b.invalid:5432/shop?sslmode=prefer&targetServerType=preferPrimary"));
     }
 
     @Test
