@@ -1,10 +1,9 @@
 package io.tailrace.executor.handler;
 
+import io.tailrace.contract.record.UserRoles;
 import io.tailrace.contract.schedule.Occurrence;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Gives an {@link ExternalHandler} the command's data, without a database connection. The data is the row's state when
@@ -19,12 +18,6 @@ public interface ExternalContext extends RowContext {
 
     /** Returns the user roles of {@link #origin()} as a set. */
     default Set<String> roles() {
-        String roles = origin().userRoles();
-        return roles == null
-                ? Set.of()
-                : Arrays.stream(roles.split(","))
-                        .map(String::strip)
-                        .filter(role -> !role.isEmpty())
-                        .collect(Collectors.toUnmodifiableSet());
+        return Set.copyOf(UserRoles.of(origin()).names());
     }
 }

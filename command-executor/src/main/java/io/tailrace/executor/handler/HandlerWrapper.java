@@ -8,6 +8,13 @@ public interface HandlerWrapper {
     /** Returns the class that the application wrote. */
     Class<?> applicationClass();
 
+    /** The same for an event handler. */
+    interface OfEvents {
+        EventHandler wrapped();
+
+        Class<?> applicationClass();
+    }
+
     /** Names a registered object in a message: by its annotated method, or else by the application's class. */
     static String describe(Object owner) {
         return MethodAdapter.describe(owner);

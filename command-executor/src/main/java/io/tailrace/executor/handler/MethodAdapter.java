@@ -20,6 +20,9 @@ interface MethodAdapter extends MethodHandler {
         if (owner instanceof HandlerWrapper wrapper) {
             return wrapper.applicationClass().getName();
         }
+        if (owner instanceof HandlerWrapper.OfEvents wrapper) {
+            return wrapper.applicationClass().getName();
+        }
         return owner instanceof MethodAdapter adapter
                 ? adapter.target().declared.toString()
                 : owner.getClass().getName();

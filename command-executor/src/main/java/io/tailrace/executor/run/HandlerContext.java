@@ -5,6 +5,7 @@ import io.tailrace.client.Outbox;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.UserRoles;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
@@ -49,6 +50,10 @@ class HandlerContext implements CommandContext {
         this.connection = guarded;
         this.handler = handler;
         this.channel = channel;
+    }
+
+    ClaimedRow row() {
+        return row;
     }
 
     @Override
@@ -142,7 +147,7 @@ class HandlerContext implements CommandContext {
 
     @Override
     public Origin origin() {
-        return row.origin();
+        return UserRoles.join(row.origin(), this::headers);
     }
 
     private OptionalInt eventVersion() {

@@ -4,6 +4,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.UserRoles;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
@@ -33,6 +34,10 @@ record RunDetails(
         Object handler)
         implements RunInfo {
 
+    RunDetails {
+        origin = UserRoles.join(origin, () -> headers);
+    }
+
     /** Describes the run of a locked row. */
     static RunDetails of(Channel channel, Claim claim, CommandHandler handler) {
         ClaimedRow row = claim.requireRow();
@@ -56,7 +61,10 @@ record RunDetails(
         if (handler instanceof HandlerWrapper wrapper) {
             return wrapper.wrapped();
         }
-        return handler instanceof EventAdapter adapter ? adapter.handler() : handler;
+        if (handler instanceof HandlerWrapper.OfEvents wrapper) {
+            return wrapper.wrapped();
+        }
+        return handler instanceof EventAdapter adapter ? registered(adapter.handler()) : handler;
     }
 
     /** Predicts a first run from its record. Empty if the record is not the row as it was inserted, or has no handler. */

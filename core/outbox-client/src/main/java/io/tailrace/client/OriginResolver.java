@@ -1,6 +1,7 @@
 package io.tailrace.client;
 
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.UserRoles;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -16,39 +17,34 @@ final class OriginResolver {
         this.provider = provider;
     }
 
-    /** @throws IllegalArgumentException if a field is too long and cannot be truncated */
-    Origin current() {
+    /**
+     * Returns the origin for the columns of a batch, whose headers take the roles that do not fit there.
+     *
+     * @throws IllegalArgumentException if another field is too long
+     */
+    Origin current(RowBatch batch) {
         Origin origin = provider.current();
         return new Origin(
                 TextValidator.checkOptional("tenant_id", origin.tenantId(), Origin.MAX_ID),
                 TextValidator.checkOptional("user_id", origin.userId(), Origin.MAX_ID),
-                truncateRoles(origin.userRoles()),
+                TextValidator.checkOptional("user_roles", fitRoles(origin, batch), Origin.MAX_ROLES),
                 TextValidator.checkOptional("correlation_id", origin.correlationId(), Origin.MAX_ID),
                 TextValidator.checkOptional("causation_id", origin.causationId(), Origin.MAX_ID),
                 TextValidator.checkOptional("traceparent", origin.traceparent(), Origin.MAX_TRACEPARENT));
     }
 
-    /**
-     * Dropping roles only removes privileges, so it is safe. Cuts at a comma, because a partial name could be another
-     * role.
-     */
-    private @Nullable String truncateRoles(@Nullable String roles) {
-        if (roles == null || TextValidator.length(roles) <= Origin.MAX_ROLES) {
-            return TextValidator.checkOptional("user_roles", roles, Origin.MAX_ROLES);
+    /** A user's many roles must not fail the application's transaction, whose rows may have no handler that asks for one. */
+    private @Nullable String fitRoles(Origin origin, RowBatch batch) {
+        UserRoles.Split split = UserRoles.of(origin).split().orElse(null);
+        if (split == null) {
+            return origin.userRoles();
         }
-        int limit = roles.offsetByCodePoints(0, Origin.MAX_ROLES);
-        int comma = roles.lastIndexOf(',', limit);
-        if (comma <= 0) {
-            return TextValidator.checkOptional("user_roles", roles, Origin.MAX_ROLES);
-        }
-        if (truncationLogged.compareAndSet(false, true)) {
+        if (!batch.offerHeader(UserRoles.HEADER, split.header()) && truncationLogged.compareAndSet(false, true)) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "user_roles has {0} characters, at most {1} are stored. The list is truncated at a comma, so handlers see"
-                            + " only the first roles. This warning is logged once.",
-                    Integer.toString(TextValidator.length(roles)),
-                    Integer.toString(Origin.MAX_ROLES));
+                    "The roles of a user fit neither user_roles nor the 16 KiB of the row's headers, so handlers see only the first"
+                            + " ones. Let an OriginProvider return only the roles that handlers check. This warning is logged once.");
         }
-        return TextValidator.checkOptional("user_roles", roles.substring(0, comma), Origin.MAX_ROLES);
+        return split.column();
     }
 }

@@ -24,7 +24,7 @@ final class RowWriter {
     }
 
     List<RowBatch.Written> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql) throws SQLException {
-        Origin origin = origins.current();
+        Origin origin = origins.current(batch);
         if (tracing == null || batch.size() == 0) {
             return batch.write(connection, sql, origin, ids);
         }

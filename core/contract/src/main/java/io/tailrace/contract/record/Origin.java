@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tenantId at most {@value #MAX_ID} characters
  * @param userId at most {@value #MAX_ID} characters
- * @param userRoles comma-separated, at most {@value #MAX_ROLES} characters
+ * @param userRoles comma-separated; the client stores what exceeds {@value #MAX_ROLES} characters in a header
  * @param correlationId at most {@value #MAX_ID} characters
  * @param causationId at most {@value #MAX_ID} characters
  * @param traceparent W3C trace context, carried verbatim, at most {@value #MAX_TRACEPARENT} characters
@@ -24,7 +24,7 @@ public record Origin(
     /** The maximum length of a tenant, user, correlation or causation id. */
     public static final int MAX_ID = 64;
 
-    /** The maximum length of the role list. */
+    /** The maximum length of the column with the role list. */
     public static final int MAX_ROLES = 512;
 
     /** Version 00 has 55 characters; later versions may be longer. */
@@ -32,6 +32,11 @@ public record Origin(
 
     /** An origin with no fields set. */
     public static final Origin NONE = new Origin(null, null, null, null, null, null);
+
+    /** Returns a copy with another user. */
+    public Origin withUser(@Nullable String id, @Nullable String roles) {
+        return new Origin(tenantId, id, roles, correlationId, causationId, traceparent);
+    }
 
     /** Returns a copy with the given row id as causation id, for a follow-up row. */
     public Origin causedBy(UUID row) {

@@ -1,136 +1,123 @@
 package io.tailrace.spring;
 
-import static io.tailrace.spring.ProxiedHandlers.CALL;
-import static io.tailrace.spring.ProxiedHandlers.HANDLE;
-import static io.tailrace.spring.ProxiedHandlers.TYPED;
-
-import io.tailrace.executor.handler.CommandHandler;
-import io.tailrace.executor.handler.EventContext;
-import io.tailrace.executor.handler.EventHandler;
-import io.tailrace.executor.handler.EventPayloadHandler;
-import io.tailrace.executor.handler.ExternalHandler;
-import io.tailrace.executor.handler.HandlerWrapper;
-import io.tailrace.executor.handler.PayloadHandler;
-import io.tailrace.spring.RunContextConfigurations.RestoreUser;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.aopalliance.aop.Advice;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.interceptor.AsyncExecutionInterceptor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.core.env.Environment;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.TransactionManagementConfigurer;
+import org.springframework.transaction.interceptor.MatchAlwaysTransactionAttributeSource;
 import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
 import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttribute;
-import org.springframework.util.ClassUtils;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.util.StringUtils;
 
-/** Finds the Spring annotations on a handler that cannot hold, because the executor has already begun its transaction. */
+/** Fits a handler's advice to the transaction that the executor has already begun, and finds the annotations that cannot hold there. */
 final class HandlerAdvice {
     private static final System.Logger LOG = System.getLogger(HandlerAdvice.class.getName());
 
-    /** By name, because their libraries are optional. */
-    private static final List<String> NEED_A_USER = List.of(
-            "org.springframework.security.access.prepost.PreAuthorize",
-            "org.springframework.security.access.prepost.PostAuthorize",
-            "org.springframework.security.access.prepost.PreFilter",
-            "org.springframework.security.access.annotation.Secured",
-            "jakarta.annotation.security.RolesAllowed");
+    /** Takes the place of advice that is left out. */
+    static final MethodInterceptor NONE = MethodInvocation::proceed;
 
     /** A harmful annotation would separate the handler's effect from the row's completion, or fail each run. Spring ignores the others. */
     record Conflict(String problem, boolean harmful) {}
 
     private final AnnotationTransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
     private final BeanFactory beans;
-    private final @Nullable TransactionManager manager;
+    private final @Nullable PlatformTransactionManager manager;
 
     /** The manager is that of the handlers' transactions, or null if the application begins them in its own way. */
-    HandlerAdvice(ConfigurableListableBeanFactory beans, @Nullable TransactionManager manager) {
+    HandlerAdvice(ConfigurableListableBeanFactory beans, @Nullable PlatformTransactionManager manager) {
         attributes.setEmbeddedValueResolver(new EmbeddedValueResolver(beans));
         this.beans = beans;
         this.manager = manager;
     }
 
-    /** Warns of a bean's conflicts. Harmful advice that the default {@code handle} bypasses stays bypassed, as applications rely on. */
-    CommandHandler checkCommandHandler(CommandHandler bean) {
-        Class<?> target = AopProxyUtils.ultimateTargetClass(bean);
-        Class<?> owner = ClassUtils.getMostSpecificMethod(HANDLE, target).getDeclaringClass();
-        Method written = HANDLE;
-        if (owner == PayloadHandler.class) {
-            written = TYPED;
-        } else if (owner == ExternalHandler.class) {
-            written = CALL;
+    /**
+     * Returns the object on which the executor calls the method: the bean, or a copy of its proxy with fitted advice.
+     *
+     * @param harmful whether to leave out the advice of {@code @Transactional} and {@code @Async}
+     */
+    Object fit(Object bean, AdvisedMethod method, boolean external, boolean harmful) {
+        Object fitted = bean;
+        boolean nested = !external && isNested(method);
+        boolean hasSavepoints =
+                manager instanceof DataSourceTransactionManager jdbc && jdbc.isNestedTransactionAllowed();
+        if (harmful) {
+            fitted = replace(bean, method, TransactionInterceptor.class, NONE);
+            fitted = replace(fitted, method, AsyncExecutionInterceptor.class, NONE);
+        } else if (nested && manager != null && !hasSavepoints) {
+            // The manager of an ORM cannot nest, and a failure undoes the whole run anyway.
+            var joining = new TransactionInterceptor(
+                    (TransactionManager) manager, new MatchAlwaysTransactionAttributeSource());
+            fitted = replace(bean, method, TransactionInterceptor.class, joining);
         }
-        Optional<Conflict> conflict = find(written, target, bean instanceof ExternalHandler);
-        if (!written.equals(HANDLE)
-                && AopUtils.isAopProxy(bean)
-                && conflict.filter(Conflict::harmful).isEmpty()) {
-            Optional<Conflict> missingUser = findMissingUser(written, target);
-            conflict = missingUser.isPresent() ? missingUser : conflict;
+        if (external || method.advisors(bean).stream().allMatch(HandlerAdvice::callsOnce)) {
+            return fitted;
         }
-        boolean bypassed =
-                !written.equals(HANDLE) && conflict.filter(Conflict::harmful).isPresent();
-        if (conflict.isPresent()) {
-            warn(
-                    target,
-                    written,
-                    conflict.get().problem() + (bypassed ? ". Until then, none of the method's advice applies" : ""));
-        }
-        if (bypassed) {
-            return bean;
-        }
-        CommandHandler adapted = ProxiedHandlers.adapt(bean);
-        for (Method inner : List.of(TYPED, CALL)) {
-            if (!(adapted instanceof HandlerWrapper)
-                    && inner.getDeclaringClass().isInstance(bean)
-                    && ProxiedHandlers.hasAdviceBeyond(bean, inner, HANDLE)) {
-                warn(
-                        target,
-                        inner,
-                        "its advice does not apply, because handle(CommandContext) calls it inside the bean; move the advice to that method");
-            }
-        }
-        return adapted;
+        // Looking for writes would release the savepoint of a nested transaction.
+        var guard = new CallGuard(method, nested && hasSavepoints ? null : manager);
+        return method.copy(
+                fitted,
+                List.of(guard.outermost()),
+                advisor -> advisor.getAdvice() instanceof CacheInterceptor cache
+                        ? guard.withoutHits(cache)
+                        : advisor.getAdvice(),
+                List.of(guard.innermost()));
     }
 
-    /** With {@code none}, the application may set the user itself. */
-    private Optional<Conflict> findMissingUser(Method method, Class<?> target) {
-        var annotations = MergedAnnotations.from(
-                AopUtils.getMostSpecificMethod(method, target), MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
-        return NEED_A_USER.stream()
-                .filter(annotations::isPresent)
-                .findFirst()
-                .filter(name -> RestoreUser.of(beans.getBean(Environment.class)) == RestoreUser.METHODS)
-                .map(name -> new Conflict(
-                        "@%s is not checked, because the handler runs without its row's user; set tailrace.restore-user=all"
-                                .formatted(ClassUtils.getShortName(name)),
-                        true));
+    private static Object replace(Object bean, AdvisedMethod method, Class<?> kind, Advice other) {
+        return method.copy(
+                bean,
+                List.of(),
+                advisor -> kind.isInstance(advisor.getAdvice()) ? other : advisor.getAdvice(),
+                List.of());
     }
 
-    /** Warns of a bean's conflicts, and returns it. */
-    EventHandler checkEventHandler(EventHandler bean) {
-        Class<?> target = AopProxyUtils.ultimateTargetClass(bean);
-        Method written = bean instanceof EventPayloadHandler
-                ? ClassUtils.getMethod(EventPayloadHandler.class, "handle", Object.class, EventContext.class)
-                : ClassUtils.getMethod(EventHandler.class, "handle", EventContext.class);
-        find(written, target, false).ifPresent(conflict -> warn(target, written, conflict.problem()));
-        return bean;
+    private static boolean callsOnce(Advisor advisor) {
+        return advisor.getAdvice() instanceof TransactionInterceptor || PermissionChecks.isCheck(advisor);
+    }
+
+    private boolean isNested(AdvisedMethod method) {
+        TransactionAttribute attribute = attributes.getTransactionAttribute(method.method(), method.target());
+        return attribute != null
+                && attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NESTED
+                && Objects.equals(manager, managerOf(attribute, method.target()));
+    }
+
+    /** It is no reason to refuse, because requests are not checked either, as in a test without security. */
+    static void warnOfIdleCheck(Object bean, AdvisedMethod method) {
+        if (!PermissionChecks.isOnProxy(bean, method)) {
+            PermissionChecks.annotations(method)
+                    .forEach(annotation -> warn(
+                            method,
+                            "no proxy checks its @%s; turn that annotation on with @EnableMethodSecurity"
+                                    .formatted(annotation.annotationType().getSimpleName())));
+        }
     }
 
     Optional<Conflict> find(Method method, Class<?> target, boolean external) {
@@ -217,7 +204,7 @@ final class HandlerAdvice {
         }
     }
 
-    private static void warn(Class<?> target, Method method, String problem) {
-        LOG.log(System.Logger.Level.WARNING, target.getName() + "." + method.getName() + ": " + problem);
+    static void warn(AdvisedMethod method, String problem) {
+        LOG.log(System.Logger.Level.WARNING, method + ": " + problem);
     }
 }

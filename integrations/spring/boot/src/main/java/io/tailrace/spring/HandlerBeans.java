@@ -1,6 +1,8 @@
 package io.tailrace.spring;
 
 import io.tailrace.contract.StartRefused;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.MethodRegistrar;
 import io.tailrace.executor.method.AnnotatedMethod;
@@ -27,7 +29,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
-/** Registers the annotated methods of all beans. As a post-processor, it reports the beans that this search could not find. */
+/** Registers the handler beans, and the annotated methods of all beans. As a post-processor, it reports the beans that this search could not find. */
 final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleton {
     private static final System.Logger LOG = System.getLogger(HandlerBeans.class.getName());
 
@@ -41,13 +43,22 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
         this.beans = beans;
     }
 
-    /** Creates the beans that have annotated methods, even lazy ones, and throws {@link StartRefused} with all their problems. */
+    /** Creates the beans that handle rows, even lazy ones, and throws {@link StartRefused} with all their problems. */
     void addTo(Handlers.Builder handlers, Environment environment, HandlerAdvice advice) {
-        // Creating them also reveals the classes of the beans that they depend on.
+        var proxies = new ProxiedHandlers(advice);
+        beans.getBeanProvider(CommandHandler.class)
+                .orderedStream()
+                .map(proxies::adapt)
+                .forEach(handlers::add);
+        beans.getBeanProvider(EventHandler.class)
+                .orderedStream()
+                .map(proxies::adapt)
+                .forEach(handlers::add);
+        // Creating the candidates also reveals the classes of the beans that they depend on.
         candidates().stream().filter(beans::isSingleton).forEach(beans::getBean);
         List<String> names = candidates();
         MethodRegistrar registrar = new MethodRegistrar(handlers, environment::resolveRequiredPlaceholders);
-        List<String> problems = new ArrayList<>();
+        List<String> problems = new ArrayList<>(proxies.problems());
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         for (String name : names) {
             if (!beans.isSingleton(name)) {
@@ -57,7 +68,10 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
             Object bean = beans.getBean(name);
             if (seen.add(bean)) {
                 for (AnnotatedMethod method : methodsOfBean(name)) {
-                    registrar.add(method, bean, () -> invocable(method, bean));
+                    var advised = new AdvisedMethod(method.method(), method.owner());
+                    HandlerAdvice.warnOfIdleCheck(bean, advised);
+                    Object receiver = advice.fit(bean, advised, method.isExternal(), false);
+                    registrar.add(method, receiver, () -> invocable(method, receiver));
                     conflict(method, advice).ifPresent(problems::add);
                 }
             }
@@ -118,7 +132,21 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
 
     @Override
     public void afterSingletonsInstantiated() {
-        List<String> missed = beans.containsBean("tailraceHandlers") ? List.of() : candidates();
+        beans.getBeanProvider(Handlers.class).ifUnique(handlers -> {
+            if (registered == null) {
+                checkOwn(handlers);
+            }
+        });
+    }
+
+    private void checkOwn(Handlers own) {
+        List<String> problems = beans.getBeanProvider(CommandHandler.class).stream()
+                .flatMap(bean -> ProxiedHandlers.problemsIn(own, bean))
+                .toList();
+        if (!problems.isEmpty()) {
+            throw new StartRefused(problems);
+        }
+        List<String> missed = candidates();
         if (!missed.isEmpty()) {
             LOG.log(
                     System.Logger.Level.WARNING,

@@ -5,17 +5,12 @@ import io.micrometer.tracing.Tracer;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.handler.RunningCommand;
-import java.nio.charset.StandardCharsets;
-import java.util.Objects;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.annotation.Order;
-import org.springframework.security.authentication.AnonymousAuthenticationToken;
-import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
 
 /**
@@ -36,32 +31,7 @@ final class OriginConfigurations {
         @Bean
         @Order(1)
         OriginDecorator tailraceSecurityOrigin() {
-            return inner -> () -> {
-                Authentication user = SecurityContextHolder.getContext().getAuthentication();
-                if (user == null || !user.isAuthenticated() || user instanceof AnonymousAuthenticationToken) {
-                    return inner.current();
-                }
-                // A comma would split one authority into two roles.
-                String roles = user.getAuthorities().stream()
-                        .map(authority -> Objects.toString(authority.getAuthority(), ""))
-                        .filter(role -> !role.isEmpty() && !role.contains(",") && isStorable(role, Origin.MAX_ROLES))
-                        .collect(Collectors.joining(","));
-                // A name must not fail the transaction, and an altered one could be another user's.
-                String name = user.getName();
-                return new Origin(
-                        null,
-                        name != null && isStorable(name, Origin.MAX_ID) ? name : null,
-                        roles.isEmpty() ? null : roles,
-                        null,
-                        null,
-                        null);
-            };
-        }
-
-        private static boolean isStorable(String text, int maxLength) {
-            return text.length() <= maxLength
-                    && text.indexOf('\0') < 0
-                    && StandardCharsets.UTF_8.newEncoder().canEncode(text);
+            return inner -> () -> StoredUser.write(StoredUser.current(), inner.current());
         }
     }
 

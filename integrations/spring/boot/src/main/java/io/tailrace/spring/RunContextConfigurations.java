@@ -1,13 +1,14 @@
 package io.tailrace.spring;
 
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.MethodHandler;
 import io.tailrace.executor.handler.RunInfo;
 import io.tailrace.executor.handler.RunInterceptor;
 import jakarta.persistence.EntityManagerFactory;
-import java.util.Objects;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -15,9 +16,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
-import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
-import org.springframework.security.core.authority.AuthorityUtils;
 import org.springframework.security.core.context.SecurityContext;
 import org.springframework.security.core.context.SecurityContextHolder;
 
@@ -125,38 +125,41 @@ final class RunContextConfigurations {
     static class User {
         @Bean
         RunInterceptor tailraceUserRestorer(Environment environment) {
-            return new UserRestorer(RestoreUser.of(environment));
+            return new UserRestorer(RestoreUser.of(environment), Collections.synchronizedMap(new IdentityHashMap<>()));
+        }
+
+        @Bean
+        @Order(4)
+        OriginConfigurations.OriginDecorator tailraceHandlerUserOrigin() {
+            return inner -> () -> HandlerUser.applyTo(inner.current());
         }
     }
 
-    private record UserRestorer(RestoreUser scope) implements RunInterceptor {
+    /** @param needsUser remembers for each handler whether it has a permission check */
+    private record UserRestorer(RestoreUser scope, Map<Object, Boolean> needsUser) implements RunInterceptor {
         @Override
         public void around(RunInfo run, Next next) {
-            if (scope == RestoreUser.NONE
-                    || (scope == RestoreUser.METHODS && !(run.handler() instanceof MethodHandler))) {
+            if (scope == RestoreUser.NONE) {
                 next.proceed();
                 return;
             }
             SecurityContext earlier = SecurityContextHolder.getContext();
+            // Every run gets its own context, so that a user which it sets does not stay for the thread's next row.
+            SecurityContext context = SecurityContextHolder.createEmptyContext();
+            context.setAuthentication(
+                    restores(run.handler()) ? StoredUser.read(run.origin()) : earlier.getAuthentication());
             try {
-                SecurityContextHolder.setContext(contextOf(run.origin()));
+                SecurityContextHolder.setContext(context);
                 next.proceed();
             } finally {
                 SecurityContextHolder.setContext(earlier);
             }
         }
 
-        /** A row may have roles without a user, whose name was too long to store. */
-        private static SecurityContext contextOf(Origin origin) {
-            SecurityContext context = SecurityContextHolder.createEmptyContext();
-            if (origin.userId() != null || origin.userRoles() != null) {
-                context.setAuthentication(UsernamePasswordAuthenticationToken.authenticated(
-                        Objects.requireNonNullElse(origin.userId(), ""),
-                        null,
-                        AuthorityUtils.commaSeparatedStringToAuthorityList(
-                                Objects.requireNonNullElse(origin.userRoles(), ""))));
-            }
-            return context;
+        private boolean restores(Object handler) {
+            return scope == RestoreUser.ALL
+                    || handler instanceof MethodHandler
+                    || needsUser.computeIfAbsent(handler, PermissionChecks::needsUser);
         }
 
         @Override

@@ -2,9 +2,7 @@ package io.tailrace.spring;
 
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.schedule.Schedule;
-import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
-import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.PayloadCodec;
@@ -53,14 +51,6 @@ public class TailraceHandlersAutoConfiguration {
         var advice =
                 new HandlerAdvice(beans, transactions instanceof SpringTransactions spring ? spring.manager() : null);
         Handlers.Builder builder = Handlers.builder().transactions(transactions);
-        beans.getBeanProvider(CommandHandler.class)
-                .orderedStream()
-                .map(advice::checkCommandHandler)
-                .forEach(builder::add);
-        beans.getBeanProvider(EventHandler.class)
-                .orderedStream()
-                .map(advice::checkEventHandler)
-                .forEach(builder::add);
         beans.getBeanProvider(CommandInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(EventInterceptor.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(Tracing.class).ifAvailable(builder::tracing);
@@ -68,6 +58,9 @@ public class TailraceHandlersAutoConfiguration {
         beans.getBeanProvider(Upcaster.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(Schedule.class).orderedStream().forEach(builder::add);
         beans.getBeanProvider(PayloadCodec.class).ifAvailable(builder::payloadCodec);
+        if (beans.containsBean("tailraceUserRestorer")) {
+            HandlerUser.watch(builder);
+        }
         methods.addTo(builder, environment, advice);
         return builder.build();
     }

@@ -171,7 +171,7 @@ class AutoConfigurationTest {
                         .isEqualTo(new Origin(
                                 null,
                                 "u-1",
-                                "ROLE_A,b",
+                                "ROLE_A,b,tailrace:role=x%2Cadmin",
                                 null,
                                 null,
                                 "00-0000000000000000aaaaaaaaaaaaaaaa-bbbbbbbbbbbbbbbb-01"));

@@ -187,7 +187,7 @@ class HandlerMethodsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void adviceAppliesUnlessItWouldLeaveTheTransaction(boolean subclass, Stack stack) throws Exception {
+    void adviceAppliesAndConflictsAreNamed(boolean subclass, Stack stack) throws Exception {
         List<String> warnings = new ArrayList<>();
         Logger log = Logger.getLogger(HandlerAdvice.class.getName());
         log.setFilter(line -> warnings.add(line.getMessage()));
@@ -203,11 +203,9 @@ class HandlerMethodsTest {
                                     (CommandHandler) advised(new Calling(), subclass))
                             .withBean("refusing", Object.class, () -> advised(new Refusing(), true)),
                     (tailrace, testing) -> {
-                        for (String name : List.of("isolated", "calling", "refuse")) {
+                        for (String name : List.of("isolated", "apart", "calling", "refuse")) {
                             assertDead(testing.run(Command.of(name).json("1")), "advised");
                         }
-                        assertThat(testing.run(Command.of("apart").json("1")).error())
-                                .isEmpty();
                     });
         } finally {
             log.setFilter(null);
@@ -215,7 +213,7 @@ class HandlerMethodsTest {
         assertThat(String.join("\n", warnings))
                 .hasLineCount(3)
                 .containsPattern("Isolated.handle.*SERIALIZABLE")
-                .containsPattern("Apart.handle.*REQUIRES_NEW.*none of the method's advice")
+                .containsPattern("Apart.handle.*REQUIRES_NEW.*are ignored")
                 .containsPattern("Listening.handle.*readOnly");
     }
 

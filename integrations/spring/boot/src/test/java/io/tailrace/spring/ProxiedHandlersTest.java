@@ -3,14 +3,12 @@ package io.tailrace.spring;
 import static io.tailrace.spring.HandlerMethodsTest.assertDead;
 import static io.tailrace.spring.HandlerMethodsTest.run;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.client.Command;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.ExternalContext;
 import io.tailrace.executor.handler.ExternalHandler;
-import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.spring.HandlerMethodsTest.Calling;
@@ -28,8 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
-import org.springframework.security.access.prepost.PreAuthorize;
-import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A proxied bean with a handler interface keeps its name and the behaviour that applications rely on. */
 @RealParts
@@ -47,31 +44,25 @@ class ProxiedHandlersTest {
         log.setFilter(null);
     }
 
-    @EnableMethodSecurity
-    static class Security {}
-
-    static class Guarded extends Typed {
-        @Override
-        @PreAuthorize("hasRole('ADMIN')")
-        public Result handle(Integer payload, CommandContext command) {
-            return Result.rejected("reached");
-        }
-    }
-
     @Test
-    void methodSecurityWaitsForTheRowsUser(Stack stack) throws SQLException {
-        Command command = Command.of("guarded").json("1");
+    void adviceOnBothMethodsApplies(Stack stack) throws SQLException {
+        List<String> advised = new ArrayList<>();
+        var factory = new ProxyFactory(new Calling());
+        for (String names : List.of("handle", "handle,call", "call")) {
+            var advisor = new NameMatchMethodPointcutAdvisor((MethodInterceptor) call -> {
+                advised.add(names);
+                return call.proceed();
+            });
+            advisor.setMappedNames(names.split(",", -1));
+            factory.addAdvisor(advisor);
+        }
         run(
                 stack,
-                runner -> runner.withUserConfiguration(Security.class, Guarded.class),
-                (tailrace, testing) -> assertDead(testing.run(command), "reached"));
-        run(
-                stack,
-                runner -> runner.withUserConfiguration(Security.class, Guarded.class)
-                        .withPropertyValues("tailrace.restore-user=all"),
+                runner -> runner.withBean(CommandHandler.class, () -> (CommandHandler) factory.getProxy()),
                 (tailrace, testing) ->
-                        assertThat(testing.run(command).error().orElseThrow()).contains("Authentication"));
-        assertThat(warnings).singleElement().asString().contains("Guarded.handle: @PreAuthorize", "restore-user=all");
+                        assertThat(testing.run(Command.of("calling")).error()).isEmpty());
+        assertThat(advised).containsExactly("handle", "handle,call", "call");
+        assertThat(warnings).isEmpty();
     }
 
     @Test
@@ -104,7 +95,6 @@ class ProxiedHandlersTest {
     @Test
     void aBeanWithBothInterfacesIsCalledAsItIs(Stack stack) throws SQLException {
         CommandHandler bean = answering(new Both(), "call", Result.success());
-        assertThat(ProxiedHandlers.adapt(bean)).isSameAs(bean);
         run(
                 stack,
                 runner -> runner.withBean(CommandHandler.class, () -> bean),
@@ -115,8 +105,11 @@ class ProxiedHandlersTest {
     @Test
     void messagesAndInterceptorsSeeTheApplicationsHandler(Stack stack) throws SQLException {
         CommandHandler bean = answering(new Calling(), "call", null);
-        assertThatThrownBy(() -> Handlers.of(ProxiedHandlers.adapt(bean), ProxiedHandlers.adapt(bean)))
-                .hasMessageContaining("both " + Calling.class.getName());
+        HandlerBeansTest.application(new DriverManagerDataSource())
+                .withBean("one", CommandHandler.class, () -> bean)
+                .withBean("two", CommandHandler.class, () -> bean)
+                .run(context ->
+                        assertThat(context).getFailure().hasMessageContaining("both " + Calling.class.getName()));
         List<Object> seen = new ArrayList<>();
         RunInterceptor noting = (row, next) -> {
             seen.add(row.handler());

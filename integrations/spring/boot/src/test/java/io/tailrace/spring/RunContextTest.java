@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
@@ -170,8 +171,12 @@ class RunContextTest {
                 .withUserConfiguration(Application.class, Billing.class);
     }
 
-    /** The fast path begins its transactions as a worker does. */
     private static void dispatch(ApplicationContext context, Stack stack, String name) throws SQLException {
+        assertThat(errorOf(context, stack, name)).isEmpty();
+    }
+
+    /** The fast path begins its transactions as a worker does. */
+    static Optional<?> errorOf(ApplicationContext context, Stack stack, String name) throws SQLException {
         UUID id = UUID.randomUUID();
         stack.execute(
                 "INSERT INTO tailrace.outbox (id, event_name, payload, tenant_id, user_id, user_roles) VALUES ('%s', '%s', '{}', 'north', 'ada', 'ROLE_CLERK')"
@@ -183,10 +188,9 @@ class RunContextTest {
                 subscriptions: {billing: {events: [shop.*]}}""");
         try (var fast = new FastPath(
                 config, "billing", context.getBean(Handlers.class), new SimpleMeterRegistry(), Clock.systemUTC())) {
-            assertThat(fast.dispatch(context.getBean(DataSource.class), List.of(id))
-                            .get(0)
-                            .error())
-                    .isEmpty();
+            return fast.dispatch(context.getBean(DataSource.class), List.of(id))
+                    .get(0)
+                    .error();
         }
     }
 

@@ -98,7 +98,7 @@ class TailraceTemplateTest {
                                         "SELECT user_roles FROM tailrace.outbox WHERE id = ? AND user_id IS NULL",
                                         String.class,
                                         id))
-                        .isEqualTo("ROLE_A" + ",ROLE_A".repeat(72));
+                        .matches("(ROLE_A,){66}tailrace:more=\\w+");
             }
         } finally {
             SecurityContextHolder.clearContext();
