@@ -2,6 +2,7 @@ package io.tailrace.executor.run;
 
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.connection.GuardedConnection;
 import io.tailrace.executor.connection.ManagedConnection;
 import io.tailrace.executor.handler.CommandHandler;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -198,14 +200,18 @@ public final class HandlerInvoker {
         if (channel.handlers().handlers().runInterceptors().isEmpty()) {
             MDC.clear();
         }
-        putMdc("rowId", context.id().toString());
-        putMdc("name", context.name());
-        putMdc("key", context.orderingKey().orElse(null));
-        putMdc("attempt", Integer.toString(context.attempt()));
-        putMdc("tenant", context.origin().tenantId());
-        putMdc("user", context.origin().userId());
-        putMdc("correlationId", context.origin().correlationId());
-        putMdc("traceparent", context.origin().traceparent());
+        putMdc(context.id(), context.row());
+    }
+
+    static void putMdc(UUID id, ClaimedRow row) {
+        putMdc("rowId", id.toString());
+        putMdc("name", row.name());
+        putMdc("key", row.orderingKey());
+        putMdc("attempt", Integer.toString(row.progress().attempts() + 1));
+        putMdc("tenant", row.origin().tenantId());
+        putMdc("user", row.origin().userId());
+        putMdc("correlationId", row.origin().correlationId());
+        putMdc("traceparent", row.origin().traceparent());
     }
 
     private static void putMdc(String key, @Nullable String value) {

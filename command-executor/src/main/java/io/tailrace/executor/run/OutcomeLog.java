@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
 
 /** Reports the committed outcome of each row to the log, the metrics and the health check. Thread-safe. */
 public final class OutcomeLog {
@@ -71,13 +72,24 @@ public final class OutcomeLog {
 
     void rowGone(RowTask task, Claim claim) {
         count(task.record().name(), Outcome.ROW_GONE);
-        LOG.warn(
+        LOG.error(
                 "A due command is not in its table and becomes a dead letter; the inserting transaction is {}: {}",
                 claim.detail(),
                 task.record());
     }
 
+    /** Its lines have the row in their MDC, as the handler's own have. */
     void stamped(ClaimedRow row, Stamp stamp, RowDecision decision, boolean stopsKey) {
+        Map<String, String> earlier = MDC.getCopyOfContextMap();
+        try {
+            HandlerInvoker.putMdc(stamp.id(), row);
+            report(row, stamp, decision, stopsKey);
+        } finally {
+            HandlerInvoker.restoreMdc(earlier);
+        }
+    }
+
+    private void report(ClaimedRow row, Stamp stamp, RowDecision decision, boolean stopsKey) {
         ErrorDetails errorDetails = decision.errorDetails();
         if (errorDetails != null && errorDetails.errorClass().equals(FailurePolicy.MISSING_PRIVILEGE_CLASS)) {
             privilegeRefused(stamp.id(), row.name(), errorDetails.message());
@@ -97,14 +109,15 @@ public final class OutcomeLog {
         String subject = handlers.isCommands() ? "Command" : "Event of " + handlers.channel();
         if (decision instanceof RowDecision.MarkDead dead) {
             metrics.recordAttempts(label(row.name()), dead.attemptsUsed());
-            LOG.warn(
+            LOG.error(
                     "{} is dead{}: {} reason={} attempts={} error={}",
                     subject,
                     stopsKey ? ", and its key stops" : "",
                     describe(row, stamp),
                     dead.reason(),
                     stamp.attempts(),
-                    SafeText.of(dead.errorDetails().errorClass()));
+                    SafeText.of(dead.errorDetails().errorClass()),
+                    HandlerFailure.of(dead.errorDetails()));
         } else if (decision instanceof RowDecision.Wait wait) {
             metrics.recordAttempts(label(row.name()), wait.attemptsUsed());
             if (wait.attemptsUsed() > 0 && errorDetails != null) {
