@@ -1,6 +1,6 @@
 package io.tailrace.executor.handler;
 
-import io.tailrace.contract.record.UserRoles;
+import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.schedule.Occurrence;
 import java.util.Optional;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.contract.record.UserRoles;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;

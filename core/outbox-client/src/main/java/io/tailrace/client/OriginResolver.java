@@ -1,7 +1,7 @@
 package io.tailrace.client;
 
+import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.contract.record.UserRoles;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 

@@ -3,11 +3,8 @@ package io.tailrace.spring;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunningCommand;
-import java.sql.Connection;
-import java.sql.ResultSet;
+import io.tailrace.postgres.WriteWatch;
 import java.sql.SQLException;
-import java.sql.Savepoint;
-import java.sql.Statement;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -30,9 +27,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class CallGuard {
     private static final System.Logger LOG = System.getLogger(CallGuard.class.getName());
 
-    private static final String COUNT_IDS =
-            "SELECT count(*) FROM pg_catalog.pg_locks WHERE pid = pg_catalog.pg_backend_pid() AND locktype = 'transactionid'";
-
     @SuppressWarnings("ThreadLocalUsage") // A handler may pass through two guards, which live as long as it does.
     private final ThreadLocal<@Nullable Calls> running = new ThreadLocal<>();
 
@@ -49,8 +43,8 @@ final class CallGuard {
     MethodInterceptor outermost() {
         return call -> {
             Calls earlier = running.get();
-            var calls = new Calls(
-                    RunningCommand.current().map(CommandContext::connection).orElse(null));
+            CommandContext row = RunningCommand.current().orElse(null);
+            var calls = new Calls(row == null || manager == null ? null : new WriteWatch(row.connection()));
             running.set(calls);
             try {
                 return calls.callAdvice(call);
@@ -90,23 +84,19 @@ final class CallGuard {
 
     /** The calls of the method in one run. */
     private final class Calls {
-        private final @Nullable Connection connection;
+        private final @Nullable WriteWatch writes;
         private final int callbacks = countCallbacks();
-        private @Nullable Savepoint start;
         private int count;
         private boolean isOver;
         private @Nullable Object returned;
         private @Nullable Throwable thrown;
 
-        /** The connection is null if a test calls the handler outside a run. */
-        Calls(@Nullable Connection connection) {
-            this.connection = connection;
+        Calls(@Nullable WriteWatch writes) {
+            this.writes = writes;
         }
 
         @Nullable
         Object callAdvice(MethodInvocation call) throws Throwable {
-            // The executor releases this savepoint with its own.
-            start = connection == null ? null : connection.setSavepoint();
             try {
                 Object result = call.proceed();
                 if (!isOver) {
@@ -143,9 +133,8 @@ final class CallGuard {
             }
         }
 
-        /** PostgreSQL gives a savepoint a transaction id at its first write, and locks that id until the release. */
         private boolean isUntouched() {
-            if (manager == null || connection == null) {
+            if (manager == null || writes == null) {
                 return false;
             }
             try {
@@ -155,21 +144,10 @@ final class CallGuard {
                     return false;
                 }
                 status.flush();
-                long ids = countIds(connection);
-                connection.releaseSavepoint(start);
-                start = connection.setSavepoint();
-                return countIds(connection) == ids;
+                return !writes.hasWritten();
             } catch (SQLException | RuntimeException aborted) {
                 return false;
             }
-        }
-    }
-
-    private static long countIds(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(COUNT_IDS)) {
-            row.next();
-            return row.getLong(1);
         }
     }
 

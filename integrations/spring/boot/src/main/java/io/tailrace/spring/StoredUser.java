@@ -1,7 +1,7 @@
 package io.tailrace.spring;
 
+import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.contract.record.UserRoles;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

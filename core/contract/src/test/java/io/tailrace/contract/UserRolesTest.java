@@ -1,7 +1,8 @@
-package io.tailrace.contract.record;
+package io.tailrace.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.record.Origin;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

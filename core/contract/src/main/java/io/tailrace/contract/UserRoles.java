@@ -1,6 +1,6 @@
-package io.tailrace.contract.record;
+package io.tailrace.contract;
 
-import io.tailrace.contract.Sha256;
+import io.tailrace.contract.record.Origin;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
