@@ -2,6 +2,7 @@ package io.tailrace.executor.run;
 
 import io.tailrace.client.Commands;
 import io.tailrace.client.Outbox;
+import io.tailrace.client.OutboxHook;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
@@ -128,6 +129,9 @@ class HandlerContext implements CommandContext {
         }
         T value = channel.handlers().read(row, eventVersion(), handler, type);
         cachedPayload = value;
+        if (!channel.handlers().isCommands()) {
+            OutboxHook.hasRow(value);
+        }
         return value;
     }
 

@@ -7,6 +7,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -112,7 +113,7 @@ public final class Commands {
         return schedule(connection, command(command), runAt);
     }
 
-    /** Converts an object with {@link TailraceCommand}, so that it can get a deduplication key or be part of a batch. */
+    /** Converts an object with {@link TailraceCommand}, so that it can get a deduplication key. */
     public Command command(Object command) {
         return RowType.toCommand(command, json);
     }
@@ -148,6 +149,21 @@ public final class Commands {
                             .formatted(runAt.size(), commands.size()));
         }
         return write(connection, commands, runAt.stream().map(RunAt::at).toList());
+    }
+
+    /** Schedules objects with {@link TailraceCommand} as one batch. */
+    public List<UUID> scheduleAll(Connection connection, Collection<?> commands) throws SQLException {
+        return scheduleAll(connection, commands.stream().map(this::command).toList());
+    }
+
+    /** Schedules objects with {@link TailraceCommand} as one batch, to run after the delay. */
+    public List<UUID> scheduleAll(Connection connection, Collection<?> commands, Duration delay) throws SQLException {
+        return scheduleAll(connection, commands.stream().map(this::command).toList(), delay);
+    }
+
+    /** Schedules objects with {@link TailraceCommand} as one batch, to run at the given time. */
+    public List<UUID> scheduleAll(Connection connection, Collection<?> commands, Instant runAt) throws SQLException {
+        return scheduleAll(connection, commands.stream().map(this::command).toList(), runAt);
     }
 
     /** Cancels a pending command, so that it never runs. */

@@ -2,6 +2,7 @@ package io.tailrace.client;
 
 import io.tailrace.contract.name.RowName;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A business event that an application publishes to Kafka through the outbox. For example: {@code
@@ -14,8 +15,12 @@ public final class Event extends Row<Event> {
     private final RowName name;
     private final OptionalInt version;
 
-    private Event(RowName name, OptionalInt version, Content content) {
+    /** The object with {@link TailraceEvent} that this event was made from. It has no part in equality. */
+    private final @Nullable Object source;
+
+    private Event(RowName name, OptionalInt version, Content content, @Nullable Object source) {
         super(content);
+        this.source = source;
         this.name = name;
         this.version = version;
     }
@@ -27,7 +32,10 @@ public final class Event extends Row<Event> {
      */
     public static Event of(String name) {
         return new Event(
-                TextValidator.checkName("event_name", name, RowName.event(name)), OptionalInt.empty(), Content.EMPTY);
+                TextValidator.checkName("event_name", name, RowName.event(name)),
+                OptionalInt.empty(),
+                Content.EMPTY,
+                null);
     }
 
     /**
@@ -40,7 +48,16 @@ public final class Event extends Row<Event> {
                     "event_version %d contradicts the name '%s' or is below 1; a name that ends in .v2 allows only version 2"
                             .formatted(eventVersion, name.text()));
         }
-        return new Event(name, OptionalInt.of(eventVersion), content());
+        return new Event(name, OptionalInt.of(eventVersion), content(), source);
+    }
+
+    Event madeFrom(Object typed) {
+        return new Event(name, version, content(), typed);
+    }
+
+    @Nullable
+    Object source() {
+        return source;
     }
 
     RowName name() {
@@ -53,7 +70,7 @@ public final class Event extends Row<Event> {
 
     @Override
     Event with(Content changed) {
-        return new Event(name, version, changed);
+        return new Event(name, version, changed, source);
     }
 
     @Override

@@ -1,10 +1,15 @@
 package io.tailrace.client;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.OutboxMode;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -59,7 +64,7 @@ public final class Outbox {
         return publish(connection, event(event));
     }
 
-    /** Converts an object with {@link TailraceEvent}, so that it can get headers or be part of a batch. */
+    /** Converts an object with {@link TailraceEvent}, so that it can get headers. */
     public Event event(Object event) {
         return RowType.toEvent(event, json);
     }
@@ -71,9 +76,33 @@ public final class Outbox {
      * @return their ids, in the same order
      */
     public List<UUID> publishAll(Connection connection, List<Event> events) throws SQLException {
+        Origin origin = currentOrigin();
+        List<Optional<UUID>> existing = new ArrayList<>(events.size());
+        List<Event> missing = new ArrayList<>(events.size());
+        for (Event event : events) {
+            Optional<UUID> row = OutboxHook.beforeWrite(event);
+            existing.add(row);
+            if (row.isEmpty()) {
+                missing.add(event);
+            }
+        }
+        Iterator<UUID> written = write(connection, missing, origin).iterator();
+        return existing.stream().map(row -> row.orElseGet(written::next)).toList();
+    }
+
+    /** Publishes objects with {@link TailraceEvent} as one batch. See {@link #publishAll(Connection, List)}. */
+    public List<UUID> publishAll(Connection connection, Collection<?> events) throws SQLException {
+        return publishAll(connection, events.stream().map(this::event).toList());
+    }
+
+    Origin currentOrigin() {
+        return writer.currentOrigin();
+    }
+
+    List<UUID> write(Connection connection, List<Event> events, Origin origin) throws SQLException {
         RowBatch batch = new RowBatch();
         events.forEach(event -> batch.add(event.name(), event.version(), event.content(), RunAt.NOW, null));
-        return writer.write(connection, batch, statement).stream()
+        return writer.write(connection, batch, statement, origin).stream()
                 .map(RowBatch.Written::id)
                 .toList();
     }

@@ -77,7 +77,7 @@ public final class RowType {
             return built;
         }
         RowType type = ofEvent(payload.getClass());
-        return type.fill(Event.of(type.name).version(type.version), payload, json);
+        return type.fill(Event.of(type.name).version(type.version).madeFrom(payload), payload, json);
     }
 
     /** Converts an object with {@link TailraceCommand}. A {@link Command} is returned as it is. */

@@ -24,7 +24,15 @@ final class RowWriter {
     }
 
     List<RowBatch.Written> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql) throws SQLException {
-        Origin origin = origins.current();
+        return write(connection, batch, sql, currentOrigin());
+    }
+
+    Origin currentOrigin() {
+        return origins.current();
+    }
+
+    List<RowBatch.Written> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql, Origin origin)
+            throws SQLException {
         if (tracing == null || batch.size() == 0) {
             return batch.write(connection, sql, origin, ids);
         }

@@ -79,6 +79,13 @@ public class TailraceAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnMissingBean // A parent context's listener already receives this context's events.
+    @ConditionalOnProperty(name = "tailrace.application-events", matchIfMissing = true)
+    static TypedEventListener tailraceTypedEventListener(ObjectProvider<TailraceTemplate> templates) {
+        return new TypedEventListener(templates);
+    }
+
+    @Bean
     @ConditionalOnMissingBean
     TailraceTemplate tailraceTemplate(
             TailraceClient client, ListableBeanFactory beans, ObjectProvider<PayloadWriter> writers) {

@@ -8,9 +8,13 @@ import io.tailrace.client.RowType;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
+import io.tailrace.spring.events.EventTarget;
+import io.tailrace.spring.events.Forwarding;
+import io.tailrace.spring.events.PendingEvents;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -32,6 +36,7 @@ public class TailraceTemplate {
     private final TransactionTemplate mandatory;
     private final TransactionTemplate required;
     private final PayloadWriter payloads;
+    private final EventTarget target;
 
     /** Creates a template. The manager must manage the transactions of this data source. */
     public TailraceTemplate(TailraceClient client, DataSource dataSource, PlatformTransactionManager manager) {
@@ -52,6 +57,7 @@ public class TailraceTemplate {
         mandatory = new TransactionTemplate(manager);
         mandatory.setPropagationBehavior(TransactionDefinition.PROPAGATION_MANDATORY);
         required = new TransactionTemplate(manager);
+        target = new EventTarget(client.outbox(), this::write);
         TransactionEnds.watch(manager);
     }
 
@@ -63,7 +69,9 @@ public class TailraceTemplate {
      */
     public String toJson(Object payload) {
         try {
-            return payloads.write(payload);
+            String json = payloads.write(payload);
+            Forwarding.converted(payload, json);
+            return json;
         } catch (IOException e) {
             throw new IllegalArgumentException(payload.getClass().getName() + " cannot be written as JSON", e);
         }
@@ -109,12 +117,12 @@ public class TailraceTemplate {
         return schedule(command(command), runAt);
     }
 
-    /** Converts an object with {@link TailraceEvent}, so that it can get headers or be part of a batch. */
+    /** Converts an object with {@link TailraceEvent}, so that it can get headers. */
     public Event event(Object event) {
         return RowType.toEvent(event, this::toJson);
     }
 
-    /** Converts an object with {@link TailraceCommand}, so that it can get a deduplication key or be part of a batch. */
+    /** Converts an object with {@link TailraceCommand}, so that it can get a deduplication key. */
     public Command command(Object command) {
         return RowType.toCommand(command, this::toJson);
     }
@@ -122,6 +130,11 @@ public class TailraceTemplate {
     /** Publishes the events as one batch and returns their ids in order. */
     public List<UUID> publishAll(List<Event> events) {
         return write(connection -> client.outbox().publishAll(connection, events));
+    }
+
+    /** Publishes objects with {@link TailraceEvent} as one batch and returns the events' ids in order. */
+    public List<UUID> publishAll(Collection<?> events) {
+        return publishAll(events.stream().map(this::event).toList());
     }
 
     /** Schedules the commands as one batch and returns their ids in order. */
@@ -137,6 +150,21 @@ public class TailraceTemplate {
     /** Schedules a batch to run at the given time. */
     public List<UUID> scheduleAll(List<Command> commands, Instant runAt) {
         return write(connection -> client.commands().scheduleAll(connection, commands, runAt));
+    }
+
+    /** Schedules objects with {@link TailraceCommand} as one batch. */
+    public List<UUID> scheduleAll(Collection<?> commands) {
+        return scheduleAll(commands.stream().map(this::command).toList());
+    }
+
+    /** Schedules objects with {@link TailraceCommand} as one batch, to run after the delay. */
+    public List<UUID> scheduleAll(Collection<?> commands, Duration delay) {
+        return scheduleAll(commands.stream().map(this::command).toList(), delay);
+    }
+
+    /** Schedules objects with {@link TailraceCommand} as one batch, to run at the given time. */
+    public List<UUID> scheduleAll(Collection<?> commands, Instant runAt) {
+        return scheduleAll(commands.stream().map(this::command).toList(), runAt);
     }
 
     /** Cancels a pending command. The result says whether that was still possible. */
@@ -176,6 +204,26 @@ public class TailraceTemplate {
                     "Another transaction of %s is handling the event %s. Try again.".formatted(consumer, eventId));
         }
         return outcome == InboxOutcome.RAN;
+    }
+
+    /**
+     * Gives a row to an object from Spring's {@code publishEvent}, at the latest when the transaction commits.
+     *
+     * @throws IllegalTransactionStateException if there is no transaction that could commit the row
+     */
+    void publishByCommit(Object event) {
+        Object holder = TransactionSynchronizationManager.getResource(dataSource);
+        boolean canWait = holder != null && TransactionEnds.isOpen(holder);
+        requireOpenTransaction(canWait ? OrmCallback.NONE : OrmCallback.current());
+        if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw new IllegalTransactionStateException("The transaction is read-only. Publish in one that can write.");
+        }
+        // Refuses a connection that a query has bound to the transaction of another database.
+        mandatory.executeWithoutResult(status -> {});
+        PendingEvents.add(event(event), target);
+        if (!canWait) {
+            PendingEvents.write();
+        }
     }
 
     private <T> T write(ConnectionCallback<T> statement) {

@@ -1,5 +1,6 @@
 package io.tailrace.spring;
 
+import io.tailrace.spring.events.PendingEvents;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
@@ -11,6 +12,7 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.DefaultTransactionStatus;
@@ -26,6 +28,7 @@ final class TransactionEnds implements TransactionExecutionListener {
     private static final TransactionEnds LISTENER = new TransactionEnds();
 
     private enum Phase {
+        OPEN,
         COMMITTING,
         ENDED
     }
@@ -48,6 +51,11 @@ final class TransactionEnds implements TransactionExecutionListener {
         }
     }
 
+    /** Whether {@link #beforeCommit} is still to come. False for the transaction of a manager that is not watched. */
+    static boolean isOpen(Object connectionHolder) {
+        return PHASES.get().get(connectionHolder) == Phase.OPEN;
+    }
+
     static boolean hasEnded(Object connectionHolder, OrmCallback callback) {
         Phase phase = PHASES.get().get(connectionHolder);
         return phase == Phase.ENDED || (phase == Phase.COMMITTING && callback == OrmCallback.AFTER_TRANSACTION);
@@ -56,18 +64,31 @@ final class TransactionEnds implements TransactionExecutionListener {
     /** A holder that the application has bound itself serves several transactions. */
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-        holderOf(transaction).ifPresent(holder -> PHASES.get().remove(holder));
+        holderOf(transaction).ifPresent(holder -> PHASES.get().put(holder, Phase.OPEN));
     }
 
     /** The ORM's last flush is still to come and may write, and this listener's {@code afterCommit} would be too late. */
     @Override
     public void beforeCommit(TransactionExecution transaction) {
+        if (transaction.isNewTransaction()) {
+            writePendingEvents();
+        }
         holderOf(transaction).ifPresent(holder -> {
             PHASES.get().put(holder, Phase.COMMITTING);
             if (TransactionSynchronizationManager.isSynchronizationActive()) {
                 TransactionSynchronizationManager.registerSynchronization(new FirstCallback(holder));
             }
         });
+    }
+
+    /** Only here have all listeners of the phase BEFORE_COMMIT had their turn to forward an event. */
+    private static void writePendingEvents() {
+        try {
+            PendingEvents.write();
+        } catch (TransactionException e) {
+            // Spring would take this type for a failure of the commit itself, and not roll back.
+            throw new IllegalStateException("The transaction's application events cannot be written", e);
+        }
     }
 
     @Override

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.client.Event;
+import io.tailrace.client.OrderingKey;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.client.TailraceEvent;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.FastPath;
 import io.tailrace.executor.handler.EventHandler;
@@ -15,6 +17,7 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunningCommand;
 import io.tailrace.runtime.Tailrace;
+import io.tailrace.spring.events.PendingEvents;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import jakarta.persistence.CascadeType;
@@ -203,6 +206,26 @@ class CallbackWritesTest {
                 () -> entities.persist(new Item()),
                 () -> entities.unwrap(Session.class).doWork(connection -> publish("own")));
         assertThat(takeEvents()).containsExactly("pre-persist", "post-persist", "own");
+    }
+
+    @Test
+    void applicationEventsShareOneFlushAndMayComeFromCallbacks() {
+        @TailraceEvent("test.typed")
+        record Typed(@OrderingKey String step) {}
+        var typed = new TailraceTemplate(TailraceClient.create(), pool, manager, payload -> "1");
+        var statistics = entities.getEntityManagerFactory()
+                .unwrap(SessionFactoryImplementor.class)
+                .getStatistics();
+        statistics.setStatisticsEnabled(true);
+        CALLBACK.set(step -> typed.publishByCommit(new Typed(step)));
+        commit(() -> entities.persist(new Item()), () -> List.of("a", "b", "c").forEach(CALLBACK.get()));
+        assertThat(takeEvents()).hasSize(5);
+        assertThat(statistics.getFlushCount())
+                .as("one for the rows, and the commit's")
+                .isEqualTo(2);
+        // The commit's own flush calls the two callbacks of the update.
+        commit(() -> entities.find(Item.class, 1), PendingEvents::write, () -> entities.find(Item.class, 1).count++);
+        assertThat(takeEvents()).hasSize(3);
     }
 
     @Test

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.client.Command;
 import io.tailrace.client.CommandChange;
 import io.tailrace.client.Event;
+import io.tailrace.client.TailraceEvent;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.method.OnEvent;
 import io.tailrace.spring.JpaTransactionsTest.Effect;
 import io.tailrace.spring.test.TailraceTest;
 import io.tailrace.testing.Run;
@@ -28,6 +30,7 @@ import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -39,6 +42,7 @@ import org.springframework.test.context.TestContextManager;
 import org.springframework.test.context.TestPropertySource;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionTemplate;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Drives Spring's test framework directly, because its JUnit extension needs JUnit 6. */
 @RealParts
@@ -57,6 +61,7 @@ class TestSliceTest {
                     "followsTheClock",
                     "undoesFailedRuns",
                     "runsSchedules",
+                    "seesApplicationEvents",
                     "checksNoTenantWithoutHolder",
                     "followsTheClock")) {
                 var cases = new Cases();
@@ -71,6 +76,21 @@ class TestSliceTest {
             }
         } finally {
             framework.afterTestClass();
+        }
+    }
+
+    @TailraceEvent("sales.placed")
+    record Placed(int order) {}
+
+    /** Passes its event on to Spring's listeners, and publishes another. */
+    record Relay(ApplicationEventPublisher events) {
+        @OnEvent(subscription = "relay")
+        Result relay(Placed placed) {
+            events.publishEvent(placed);
+            if (placed.order() > 0) {
+                events.publishEvent(new Placed(-placed.order()));
+            }
+            return placed.order() == 13 ? Result.rejected("unlucky") : Result.success();
         }
     }
 
@@ -102,6 +122,9 @@ class TestSliceTest {
         @Autowired
         Clock clock;
 
+        @Autowired
+        ApplicationEventPublisher events;
+
         void followsTheClock() throws SQLException {
             assertThat(clock.instant()).isBefore(Instant.now().plus(Duration.ofDays(1)));
             List<UUID> ids = tailrace.scheduleAll(List.of(save(1), save(2), save(3)), Duration.ofDays(1));
@@ -122,6 +145,15 @@ class TestSliceTest {
             assertThat(testing.run(save(-1)).error().orElseThrow()).contains("effect_id_check");
             assertThat(testing.run(save(2)).error()).isEmpty();
             assertThat(saved()).containsExactly(1, 2);
+        }
+
+        void seesApplicationEvents() throws SQLException {
+            events.publishEvent(new Placed(1));
+            events.publishEvent(new Placed(13));
+            testing.drain();
+            assertThat(testing.published(Placed.class))
+                    .extracting(Placed::order)
+                    .containsExactly(1, 13, -1);
         }
 
         void runsSchedules() throws SQLException {
@@ -151,6 +183,16 @@ class TestSliceTest {
 
         @Configuration(proxyBeanMethods = false)
         static class Application {
+            @Bean
+            Relay relay(ApplicationEventPublisher events) {
+                return new Relay(events);
+            }
+
+            @Bean
+            JsonMapper mapper() {
+                return JsonMapper.shared();
+            }
+
             @Bean
             Schedule daily() {
                 return Schedule.cron("from-bean", "save", "@daily").json("8");

@@ -1,5 +1,6 @@
 package io.tailrace.modulith;
 
+import io.tailrace.client.OutboxHook;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.spring.TailraceTemplate;
 import org.springframework.beans.factory.BeanFactory;
@@ -61,6 +62,7 @@ final class OutboxListener implements ApplicationListener<ApplicationEvent>, Ord
     private void publishIfSelected(Object event) {
         if (configuration.supports(event)) {
             tailrace.obtain().publish(converter.obtain().convert(event));
+            OutboxHook.hasRow(event);
         }
     }
 

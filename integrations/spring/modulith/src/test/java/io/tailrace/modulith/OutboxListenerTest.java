@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.tailrace.client.TailraceEvent;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
@@ -52,6 +53,8 @@ class OutboxListenerTest {
     @EnableAutoConfiguration(exclude = EventPublicationAutoConfiguration.class)
     static class Application {}
 
+    /** Gets only the adapter's row, although the starter would write one too. */
+    @TailraceEvent("sales.completed")
     @Externalized("orders::#{id}")
     record OrderCompleted(String id) {}
 

@@ -1,5 +1,6 @@
 package io.tailrace.spring.kafka;
 
+import io.tailrace.client.OutboxHook;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.spring.TenantHolder;
@@ -92,6 +93,7 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
         if (event == null) {
             throw new Incomplete("it has no payload to read as " + type.getName());
         }
+        OutboxHook.hasRow(event);
         return event;
     }
 

@@ -24,6 +24,11 @@ final class SpringKeys {
                     List.of("engine", "router", "executor"),
                     "executor",
                     "The parts that run in this application."),
+            key(
+                    "application-events",
+                    Kind.BOOLEAN,
+                    "true",
+                    "Whether Spring's `publishEvent` writes typed events to the outbox."),
             key("keep-alive", Kind.BOOLEAN, "true", "Whether running parts keep the JVM alive after `main` returns."),
             key(
                     "wait-for-runners",

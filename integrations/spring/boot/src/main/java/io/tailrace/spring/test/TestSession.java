@@ -4,6 +4,7 @@ import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.handler.RunningCommand;
 import io.tailrace.spring.TailraceDatabase;
 import io.tailrace.spring.TenantHolder;
+import io.tailrace.spring.events.PendingEvents;
 import io.tailrace.testing.OrmSession;
 import io.tailrace.testing.Run;
 import io.tailrace.testing.TestTransactions;
@@ -195,6 +196,7 @@ final class TestSession implements OrmSession, TestTransactions {
     public void flushBeforeListing() {
         if (TransactionSynchronizationManager.isActualTransactionActive() && !status().isRollbackOnly()) {
             status().flush();
+            PendingEvents.write();
         }
     }
 
@@ -206,6 +208,7 @@ final class TestSession implements OrmSession, TestTransactions {
                     + "Do not catch exceptions from @Transactional methods, or list them in noRollbackFor.");
         }
         status.flush();
+        PendingEvents.write();
     }
 
     @Override
@@ -216,6 +219,7 @@ final class TestSession implements OrmSession, TestTransactions {
                 entities.getEntityManager().clear();
             }
         }
+        PendingEvents.forget();
         holder().resetRollbackOnly();
         markedBeforeRun = status().isRollbackOnly();
     }

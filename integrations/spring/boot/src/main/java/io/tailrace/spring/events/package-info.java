@@ -1,0 +1,8 @@
+/**
+ * Gives each typed event that passes through Spring's {@code publishEvent} one row, whether or not the application also
+ * writes it to the outbox itself, which is called forwarding. For Tailrace's own modules.
+ */
+@NullMarked
+package io.tailrace.spring.events;
+
+import org.jspecify.annotations.NullMarked;

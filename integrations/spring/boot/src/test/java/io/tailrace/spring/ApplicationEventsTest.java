@@ -1,0 +1,221 @@
+package io.tailrace.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.tailrace.client.Event;
+import io.tailrace.client.OrderingKey;
+import io.tailrace.client.OriginProvider;
+import io.tailrace.client.Outbox;
+import io.tailrace.client.TailraceClient;
+import io.tailrace.client.TailraceCommand;
+import io.tailrace.client.TailraceEvent;
+import io.tailrace.contract.record.Origin;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.event.TransactionPhase;
+import org.springframework.transaction.event.TransactionalApplicationListener;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Typed events that are published in Spring's way, also by applications that write them to the outbox themselves. */
+@RealParts
+class ApplicationEventsTest {
+    private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+    private final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+    private final HikariDataSource pool = new HikariDataSource();
+    private final DataSourceTransactionManager manager = new DataSourceTransactionManager(pool);
+    private final JdbcTemplate jdbc = new JdbcTemplate(pool);
+    private TailraceTemplate tailrace;
+
+    @TailraceEvent("sales.placed")
+    record Placed(@OrderingKey String order, int step) {}
+
+    @BeforeEach
+    void open(Stack stack) throws SQLException {
+        TailraceTemplateTest.migrate(stack);
+        pool.setJdbcUrl(stack.jdbcUrl());
+        pool.setMinimumIdle(1);
+        context.registerBean(DataSource.class, () -> pool);
+        context.registerBean(PlatformTransactionManager.class, () -> manager);
+        context.registerBean(JsonMapper.class, () -> JsonMapper.shared());
+        context.registerBean(OriginProvider.class, () -> () -> new Origin(TENANT.get(), null, null, null, null, null));
+        context.register(TailraceTemplateTest.Application.class);
+        context.refresh();
+        tailrace = context.getBean(TailraceTemplate.class);
+    }
+
+    @AfterEach
+    void close() {
+        context.close();
+    }
+
+    @Test
+    void eventsKeepTheirOrderAndOriginAndFollowTheTransaction() {
+        commit(() -> {
+            TENANT.set("north");
+            context.publishEvent(placed(1));
+            TENANT.remove();
+            context.publishEvent(placed(2));
+            tailrace.publish(placed(3));
+            context.publishEvent(placed(4));
+            context.publishEvent(placed(4));
+        });
+        assertThat(takeRows()).containsExactly("1 north", "2", "3", "4", "4");
+
+        rollBack(Propagation.REQUIRED, () -> context.publishEvent(placed(0)));
+        context.publishEvent(placed(0));
+        commit(() -> {
+            rollBack(Propagation.NESTED, () -> context.publishEvent(placed(0)));
+            context.publishEvent(placed(2));
+            commit(() -> context.publishEvent(placed(1)));
+            rollBack(Propagation.NESTED, () -> {
+                context.publishEvent(placed(0));
+                tailrace.publish(placed(3));
+            });
+            context.publishEvent(placed(3));
+        });
+        assertThat(takeRows()).containsExactly("1", "2", "3");
+    }
+
+    @Test
+    void callingBothWritesOneRow() {
+        Outbox outbox = context.getBean(TailraceClient.class).outbox();
+        Placed reused = placed(5);
+        commit(() -> {
+            context.publishEvent(placed(1));
+            forward(placed(1));
+            forward(placed(2));
+            context.publishEvent(placed(2));
+            context.publishEvent(placed(3));
+            context.publishEvent(placed(4));
+            jdbc.execute((Connection connection) -> outbox.publish(connection, placed(4)));
+            tailrace.publish(placed(3));
+            context.publishEvent(reused);
+        });
+        commit(() -> tailrace.publish(reused));
+        assertThat(takeRows()).containsExactly("1 own", "2 own", "3", "4", "5", "5");
+    }
+
+    @Test
+    void forwardingListenersWriteOneRowInEveryPhase() {
+        assertThat(rowsWith(ApplicationListener.forPayload(this::forward))).containsExactly("1 own", "2 own");
+        assertThat(rowsWith(in(TransactionPhase.BEFORE_COMMIT, this::forward))).containsExactly("1 own", "2 own");
+        assertThat(rowsWith(in(TransactionPhase.AFTER_COMMIT, event -> {}))).containsExactly("1", "2");
+
+        List<UUID> ids = new ArrayList<>();
+        Consumer<Object> separately = event -> commit(() -> {
+            ids.add(tailrace.publish(event));
+            assertThat(jdbc.queryForList("SELECT id FROM tailrace.outbox", UUID.class))
+                    .contains(ids.get(ids.size() - 1));
+        });
+        Consumer<Object> onAnotherThread =
+                event -> CompletableFuture.runAsync(() -> separately.accept(event), task -> new Thread(task).start())
+                        .join();
+        Consumer<Object> retried = event -> {
+            rollBack(Propagation.REQUIRES_NEW, () -> tailrace.publish(event));
+            separately.accept(event);
+        };
+        Consumer<Object> builtByHand =
+                event -> separately.accept(Event.of("sales.placed").json(tailrace.toJson(event)));
+        for (Consumer<Object> forwarder : List.of(separately, onAnotherThread, retried, builtByHand)) {
+            assertThat(rowsWith(ApplicationListener.forPayload(forwarder))).containsExactly("1", "2");
+            assertThat(rowsWith(in(TransactionPhase.AFTER_COMMIT, forwarder))).containsExactly("1", "2");
+        }
+        assertThat(ids).hasSize(16).doesNotHaveDuplicates();
+
+        context.addApplicationListener(in(TransactionPhase.AFTER_ROLLBACK, separately));
+        rollBack(Propagation.REQUIRED, () -> {
+            context.publishEvent(placed(1));
+            tailrace.publish(placed(2));
+        });
+        assertThat(takeRows()).containsExactly("1");
+    }
+
+    @Test
+    void batchesTakeRecords() {
+        @TailraceCommand("ship")
+        record Ship(int order) {}
+        commit(() -> {
+            context.publishEvent(placed(1));
+            assertThat(tailrace.publishAll(List.of(placed(2), placed(1), placed(3))))
+                    .hasSize(3)
+                    .doesNotHaveDuplicates();
+            assertThat(tailrace.scheduleAll(List.of(new Ship(1), new Ship(2)), Duration.ofHours(1)))
+                    .hasSize(2);
+        });
+        assertThat(takeRows()).containsExactly("1", "2", "3");
+    }
+
+    @Test
+    void failedInsertRollsTheTransactionBack() {
+        jdbc.execute("ALTER TABLE tailrace.outbox ADD CONSTRAINT refused CHECK (ordering_key <> 'bad')");
+        assertThatThrownBy(() -> commit(() -> {
+                    tailrace.publish(placed(1));
+                    context.publishEvent(new Placed("bad", 2));
+                }))
+                .hasMessageContaining("refused");
+        assertThat(takeRows()).isEmpty();
+    }
+
+    private static Placed placed(int step) {
+        return new Placed("o-1", step);
+    }
+
+    private static ApplicationListener<?> in(TransactionPhase phase, Consumer<Object> listener) {
+        return TransactionalApplicationListener.forPayload(phase, listener);
+    }
+
+    private void forward(Object event) {
+        tailrace.publish(tailrace.event(event).header("by", "own"));
+    }
+
+    private List<String> rowsWith(ApplicationListener<?> listener) {
+        context.addApplicationListener(listener);
+        commit(() -> List.of(placed(1), placed(2)).forEach(context::publishEvent));
+        context.removeApplicationListener(listener);
+        return takeRows();
+    }
+
+    private void commit(Runnable work) {
+        transaction(Propagation.REQUIRES_NEW).executeWithoutResult(status -> work.run());
+    }
+
+    private void rollBack(Propagation propagation, Runnable work) {
+        transaction(propagation).executeWithoutResult(status -> {
+            work.run();
+            status.setRollbackOnly();
+        });
+    }
+
+    private TransactionTemplate transaction(Propagation propagation) {
+        return new TransactionTemplate(manager, new DefaultTransactionDefinition(propagation.value()));
+    }
+
+    private List<String> takeRows() {
+        return jdbc.query("""
+                WITH taken AS (DELETE FROM tailrace.outbox RETURNING ctid AS place, *)
+                SELECT concat_ws(' ', payload->>'step', headers->>'by', tenant_id) FROM taken ORDER BY occurred_at, place""", (row, number) -> row.getString(1));
+    }
+}
