@@ -257,6 +257,7 @@ public final class CommandExecutor implements Part {
         workers.closeOnStop(new ScheduleKeeper(config, handlers, workers.pool(), registry))
                 .start();
         workers.closeOnStop(new CheckpointWriter(config));
+        WaitingPayloads.warnInBackground(workers.pool(), config.source().tables(), handlers);
         workers.consume(consumerSpec);
         workers.closeOnStop(peers.start());
         subscriptions.forEach(ChannelWorkers::startSource);

@@ -3,6 +3,7 @@ package io.tailrace.executor;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.payload.RoundTrip;
 import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ public final class ExecutorChecks {
         return checks;
     }
 
-    /** Refuses handlers that would never be called, and settings that no handler has completed. */
+    /** Refuses handlers that would never be called or could read no payload, and settings that no handler has completed. */
     static void requireConfigured(TailraceConfig config, Handlers handlers) {
         List<String> configured = config.subscriptionNames();
         List<String> unknown = handlers.events().subscriptions().stream()
@@ -36,6 +37,7 @@ public final class ExecutorChecks {
                                 .formatted(name, name))
                 .toList();
         List<String> problems = new ArrayList<>(unknown);
+        problems.addAll(RoundTrip.problems(handlers));
         config.incomplete().forEach(problem -> problems.add(problem.toString()));
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);

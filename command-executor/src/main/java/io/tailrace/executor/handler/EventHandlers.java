@@ -105,6 +105,13 @@ public final class EventHandlers {
         return interceptors;
     }
 
+    Stream<EventHandler> all() {
+        return bySubscription.values().stream()
+                .flatMap(byPattern -> byPattern.values().stream())
+                .flatMap(List::stream)
+                .map(Ranged::handler);
+    }
+
     private static boolean matchesAnyVersion(String pattern, RowName name) {
         return new RoutePattern(pattern)
                 .exactName()

@@ -41,7 +41,8 @@ public interface ExternalHandler extends CommandHandler {
 
     /** Creates an external handler for one command name from a function. */
     static <P> ExternalHandler of(String name, Class<P> payloadType, Body<P> body) {
-        record Adapter<T>(Set<String> names, Class<T> payloadType, Body<T> body) implements ExternalHandler {
+        record Adapter<T>(Set<String> names, Class<T> payloadType, Body<T> body)
+                implements ExternalHandler, PayloadTypes.Declared {
             @Override
             public Result call(ExternalContext command) throws Exception {
                 return body.call(command.payloadAs(payloadType), command);

@@ -89,9 +89,12 @@ public final class Handlers {
 
     /** Returns whether an annotated method handles a command. */
     public boolean hasCommandMethod() {
+        return commandHandlers().anyMatch(MethodHandler.class::isInstance);
+    }
+
+    Stream<CommandHandler> commandHandlers() {
         Stream<Ranged> ranged = content.byBaseName.values().stream().flatMap(List::stream);
-        return Stream.concat(content.byName.values().stream(), ranged.map(Ranged::handler))
-                .anyMatch(MethodHandler.class::isInstance);
+        return Stream.concat(content.byName.values().stream(), ranged.map(Ranged::handler));
     }
 
     /** Returns a short hash of the handled command names and versions. */

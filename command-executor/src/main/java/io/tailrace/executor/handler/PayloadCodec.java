@@ -43,6 +43,8 @@ public interface PayloadCodec {
         FRACTION,
         UNSUPPORTED_TYPE,
         REJECTED_BY_CONSTRUCTOR,
-        WRONG_VALUE
+        WRONG_VALUE,
+        /** The name of an enum constant or a subtype that the type lacks. The row waits for a newer handler. */
+        UNKNOWN_CONSTANT
     }
 }

@@ -11,6 +11,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
+import com.fasterxml.jackson.databind.exc.InvalidFormatException;
+import com.fasterxml.jackson.databind.exc.InvalidTypeIdException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
 import com.fasterxml.jackson.databind.module.SimpleModule;
@@ -29,7 +31,7 @@ public class Jackson2Codec implements PayloadCodec {
 
     /** Uses a copy of the mapper that neither rounds nor invents values, and ignores unknown fields. */
     public Jackson2Codec(ObjectMapper mapper) {
-        writer = mapper;
+        writer = OmittedValues.withAllValues(mapper);
         reader = mapper.copy()
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -83,12 +85,26 @@ public class Jackson2Codec implements PayloadCodec {
         } else if (e instanceof InvalidDefinitionException definition && definition.getType() != null) {
             problem = Problem.UNSUPPORTED_TYPE;
             expected = definition.getType().getRawClass();
+        } else if (isUnknownConstant(e)) {
+            problem = Problem.UNKNOWN_CONSTANT;
+            expected = e instanceof InvalidTypeIdException subtype
+                    ? subtype.getBaseType().getRawClass()
+                    : expected;
         } else if (e instanceof ValueInstantiationException instantiation) {
-            problem = Problem.REJECTED_BY_CONSTRUCTOR;
             expected = instantiation.getType().getRawClass();
+            problem = expected.isEnum() ? Problem.UNKNOWN_CONSTANT : Problem.REJECTED_BY_CONSTRUCTOR;
         }
         JsonLocation location = Objects.requireNonNullElse(e.getLocation(), JsonLocation.NA);
         return new Mismatch(problem, pathOf(e), expected, location.getLineNr(), location.getColumnNr());
+    }
+
+    private static boolean isUnknownConstant(Exception e) {
+        if (e instanceof InvalidFormatException format && format.getValue() instanceof String name) {
+            return format.getTargetType() != null
+                    && format.getTargetType().isEnum()
+                    && name.chars().anyMatch(Character::isLetter);
+        }
+        return e instanceof InvalidTypeIdException subtype && subtype.getTypeId() != null;
     }
 
     private static List<Object> pathOf(JsonProcessingException e) {

@@ -9,6 +9,7 @@ import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Upcaster;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Calls codecs and upcasters, and reports their failures without payload values. Of an exception only the class is
@@ -40,6 +41,16 @@ public final class Payloads {
             throw new PayloadUnreadable("the payload is null, but the handler expects " + type.getName());
         }
         return value;
+    }
+
+    /** Says why a stored payload cannot be read, or which of its fields the type seems to have renamed. */
+    public static Optional<String> problemIn(byte[] json, List<Upcaster> upcasters, PayloadCodec codec, Class<?> type) {
+        try {
+            byte[] current = upcasters.isEmpty() ? json : upcast(json, upcasters, type);
+            return UnreadFields.renamed(current, read(current, List.of(), codec, type), codec);
+        } catch (PayloadUnreadable e) {
+            return Optional.ofNullable(e.getMessage());
+        }
     }
 
     private static byte[] upcast(byte[] json, List<Upcaster> upcasters, Class<?> type) throws PayloadUnreadable {
@@ -77,8 +88,10 @@ public final class Payloads {
     private static PayloadUnreadable unreadable(Class<?> type, PayloadCodec codec, Throwable failure, boolean stored) {
         rethrowIfUnrelated(failure);
         String problem;
+        boolean mayBeNewer = false;
         try {
             Mismatch mismatch = codec.describe(failure);
+            mayBeNewer = mismatch.problem() == PayloadCodec.Problem.UNKNOWN_CONSTANT;
             problem = describe(mismatch) + describePath(mismatch.path());
             if (stored && mismatch.line() > 0) {
                 problem += " at line %d, column %d".formatted(mismatch.line(), mismatch.column());
@@ -86,8 +99,10 @@ public final class Payloads {
         } catch (Throwable e) {
             problem = codec.getClass().getName() + " did not describe its failure";
         }
-        return new PayloadUnreadable("the payload cannot be read as %s: %s (%s)"
-                .formatted(type.getName(), problem, failure.getClass().getSimpleName()));
+        return new PayloadUnreadable(
+                "the payload cannot be read as %s: %s (%s)"
+                        .formatted(type.getName(), problem, failure.getClass().getSimpleName()),
+                mayBeNewer);
     }
 
     private static String describe(Mismatch mismatch) {
@@ -103,12 +118,13 @@ public final class Payloads {
             case FRACTION -> "a fraction does not fit " + type;
             case UNSUPPORTED_TYPE -> "the codec cannot construct " + type;
             case REJECTED_BY_CONSTRUCTOR -> type + " rejected the value";
+            case UNKNOWN_CONSTANT -> type + " has no such constant or subtype";
             case WRONG_VALUE -> "the value does not fit " + type;
         };
     }
 
     /** Map keys come from the payload, and can have any length and characters. */
-    private static String describePath(List<?> steps) {
+    static String describePath(List<?> steps) {
         StringBuilder path = new StringBuilder();
         for (Object step : steps) {
             String name = String.valueOf(step).replaceAll("\\p{Cc}", "?").replaceFirst("(?s)^(.{100}).+", "$1…");

@@ -25,7 +25,7 @@ import java.util.Set;
 /**
  * Makes Jackson reject a payload that omits a primitive bean property, which would silently stay 0 or false. Jackson
  * itself checks only constructor parameters. A field with another initial value, or with {@code @JsonSetter(nulls =
- * …)}, is optional.
+ * …)}, is optional. So is one that the mapper leaves out when it writes.
  */
 final class RequiredFieldModifier extends BeanDeserializerModifier {
 
@@ -47,7 +47,7 @@ final class RequiredFieldModifier extends BeanDeserializerModifier {
             AnnotatedMember getter = field.getAccessor();
             if (property != null && getter != null && property.getType().isPrimitive()) {
                 Nulls nulls = property.getMetadata().getValueNulls();
-                if (nulls == null || nulls == Nulls.FAIL) {
+                if ((nulls == null || nulls == Nulls.FAIL) && !OmittedValues.isOmitted(property, config)) {
                     getter.fixAccess(false);
                     builder.addOrReplaceProperty(new RequiredProperty(property, getter), true);
                 }
@@ -59,7 +59,10 @@ final class RequiredFieldModifier extends BeanDeserializerModifier {
     @Override
     public JsonDeserializer<?> modifyDeserializer(
             DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> deserializer) {
-        return wrap(deserializer);
+        Class<?> type = bean.getBeanClass();
+        return type.isPrimitive()
+                ? new OmittedValues.PrimitiveDeserializer(deserializer, type, false)
+                : wrap(deserializer);
     }
 
     private static JsonDeserializer<?> wrap(JsonDeserializer<?> deserializer) {

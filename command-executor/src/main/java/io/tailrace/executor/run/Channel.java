@@ -16,6 +16,7 @@ import io.tailrace.executor.queue.RowTask;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.function.DoubleSupplier;
 
 /**
@@ -61,8 +62,18 @@ public record Channel(
         ClaimedRow row = claim.requireRow();
         SecretPaths paths = handlers.isCommands() ? secrets.ofCommand(row.name()) : secrets.ofEvent(row.name());
         SecretMask mask = mask(row, paths);
+        Duration handlerWait = config.onMissingHandler() == ExecutorConfig.MissingHandler.WAIT
+                ? ChronoUnit.FOREVER.getDuration()
+                : config.missingHandlerTimeout();
         return new FailurePolicy(
-                row, config.policyOf(row.name()), timeout, mask, conflicts, clock.instant(), jitter.getAsDouble());
+                row,
+                config.policyOf(row.name()),
+                timeout,
+                mask,
+                conflicts,
+                clock.instant(),
+                jitter.getAsDouble(),
+                handlerWait);
     }
 
     /** A handler sees all headers of an event's record, also if an interceptor has pushed them past the size limit. */

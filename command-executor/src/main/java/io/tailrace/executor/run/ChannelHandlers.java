@@ -16,6 +16,7 @@ import io.tailrace.executor.handler.EventPayloadHandler;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.handler.PayloadTypes;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Upcaster;
@@ -90,8 +91,8 @@ public record ChannelHandlers(String channel, Handlers handlers) {
      * @param eventVersion an event's version; empty for a command, whose version is part of its name
      */
     int version(ClaimedRow row, OptionalInt eventVersion, CommandHandler handler) {
-        return versionOf(row, eventVersion)
-                + upcasters(row, eventVersion, handler).size();
+        return versionOf(row.name(), eventVersion)
+                + upcasters(row.name(), eventVersion, handler).size();
     }
 
     <T> T read(ClaimedRow row, OptionalInt eventVersion, CommandHandler handler, Class<T> type)
@@ -101,28 +102,37 @@ public record ChannelHandlers(String channel, Handlers handlers) {
             throw new PayloadUnreadable(row.name() + " has no payload, but its handler expects " + type.getName());
         }
 
-        return Payloads.read(bytes.array(), upcasters(row, eventVersion, handler), codec(), type);
+        return Payloads.read(bytes.array(), upcasters(row.name(), eventVersion, handler), codec(), type);
+    }
+
+    /** Tries a stored command's payload against its handler's type, without running the handler. */
+    public Optional<String> problemIn(String commandName, byte[] payload) {
+        return handlers.find(commandName)
+                .flatMap(handler -> PayloadTypes.of(handler)
+                        .flatMap(type -> Payloads.problemIn(
+                                payload, upcasters(commandName, OptionalInt.empty(), handler), codec(), type)));
     }
 
     PayloadCodec codec() {
         return handlers.payloadCodec().orElse(Payloads.DEFAULT_CODEC);
     }
 
-    private List<Upcaster> upcasters(ClaimedRow row, OptionalInt eventVersion, CommandHandler handler) {
+    private List<Upcaster> upcasters(String rowName, OptionalInt eventVersion, CommandHandler handler) {
         Upcasters all = isCommands() ? handlers.upcasters() : handlers.events().upcasters();
         int targetVersion = handler.versions().map(Versions::to).orElse(Integer.MAX_VALUE);
-        return nameOf(row)
-                .map(name -> all.chain(String.join(".", name.segments()), versionOf(row, eventVersion), targetVersion))
+        return nameOf(rowName)
+                .map(name ->
+                        all.chain(String.join(".", name.segments()), versionOf(rowName, eventVersion), targetVersion))
                 .orElse(List.of());
     }
 
-    private static int versionOf(ClaimedRow row, OptionalInt eventVersion) {
-        return nameOf(row).map(name -> name.version(eventVersion).orElse(1)).orElse(1);
+    private static int versionOf(String rowName, OptionalInt eventVersion) {
+        return nameOf(rowName).map(name -> name.version(eventVersion).orElse(1)).orElse(1);
     }
 
     /** Every valid event name is also a valid command name. */
-    private static Optional<RowName> nameOf(ClaimedRow row) {
-        return RowName.command(row.name()).name();
+    private static Optional<RowName> nameOf(String rowName) {
+        return RowName.command(rowName).name();
     }
 
     private static CommandInterceptor adapt(EventInterceptor interceptor) {

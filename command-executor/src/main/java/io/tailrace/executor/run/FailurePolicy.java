@@ -20,6 +20,8 @@ import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param conflicts the row's consecutive conflicts before this run
  * @param now the time on the executor's clock
  * @param jitter a random value in [0, 1)
+ * @param handlerWait how long a row waits for a handler that can read it
  */
 record FailurePolicy(
         ClaimedRow row,
@@ -41,7 +44,8 @@ record FailurePolicy(
         SecretMask mask,
         int conflicts,
         Instant now,
-        double jitter) {
+        double jitter,
+        Duration handlerWait) {
 
     /** Error class of a failure that the handler returned. */
     static final String RETURNED_FAILURE_CLASS = "Failure";
@@ -63,6 +67,9 @@ record FailurePolicy(
 
     /** Long, because the handler itself may fill the disk at every run. */
     private static final RetryTime DISK_FULL_RETRY = RetryTime.after(Duration.ofMinutes(1));
+
+    private static final Duration SHORTEST_HANDLER_RETRY = Duration.ofSeconds(10);
+    private static final Duration LONGEST_HANDLER_RETRY = Duration.ofMinutes(5);
 
     /**
      * Decides after an unsuccessful run.
@@ -217,8 +224,10 @@ record FailurePolicy(
             return retryOrGiveUp(mask.detailsOf(RETURNED_FAILURE_CLASS, String.valueOf(thrown.getMessage())));
         }
         ErrorDetails errorDetails = mask.detailsOf(thrown);
-        if (thrown instanceof PayloadUnreadable) {
-            return new RowDecision.MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);
+        if (thrown instanceof PayloadUnreadable unreadable) {
+            return unreadable.mayBeNewer()
+                    ? awaitNewerHandler(errorDetails)
+                    : new RowDecision.MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);
         }
         if (thrown instanceof CommandRejected) {
             return new RowDecision.MarkDead(1, Reason.REJECTED, errorDetails);
@@ -227,6 +236,21 @@ record FailurePolicy(
             return new RowDecision.Wait(0, DISK_FULL_RETRY, errorDetails, Outcome.UNAVAILABLE);
         }
         return HandlerErrorKind.missingGrant(thrown).map(this::awaitGrant).orElseGet(() -> retryOrGiveUp(errorDetails));
+    }
+
+    /**
+     * Delays only this row's key, because the handler can read the other rows of the name. The first failure uses an
+     * attempt, which records when the wait began.
+     */
+    private RowDecision awaitNewerHandler(ErrorDetails errorDetails) {
+        Long since = row.progress().attempts() == 0 ? null : row.progress().firstFailedMillis();
+        Duration waited = Duration.ofMillis(since == null ? 0 : Math.max(0, now.toEpochMilli() - since));
+        if (waited.compareTo(handlerWait) >= 0) {
+            return new RowDecision.MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);
+        }
+        Duration delay =
+                Collections.min(List.of(SHORTEST_HANDLER_RETRY.plus(waited.dividedBy(4)), LONGEST_HANDLER_RETRY));
+        return new RowDecision.Wait(since == null ? 1 : 0, RetryTime.after(delay), errorDetails, Outcome.FAILED);
     }
 
     private RowDecision awaitGrant(SQLException refusal) {

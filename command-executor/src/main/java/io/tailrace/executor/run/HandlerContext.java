@@ -16,6 +16,7 @@ import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.HandlerWrapper;
 import io.tailrace.executor.handler.PayloadUnreadable;
+import io.tailrace.executor.payload.RoundTrip;
 import java.sql.Connection;
 import java.time.Instant;
 import java.util.Map;
@@ -86,7 +87,7 @@ class HandlerContext implements CommandContext {
     private TailraceClient client() {
         if (client == null) {
             client = TailraceClient.builder()
-                    .json(channel.handlers().codec()::write)
+                    .json(RoundTrip.writer(channel.handlers().handlers()))
                     .tables(channel.source().tables())
                     .tracing(channel.handlers().handlers().tracing().orElse(null))
                     .outboxMode(channel.outboxMode())

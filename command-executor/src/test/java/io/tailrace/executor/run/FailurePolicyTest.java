@@ -73,7 +73,14 @@ class FailurePolicyTest {
     @Test
     void rowMaxAttemptsOverridesPolicy() {
         FailurePolicy policy = new FailurePolicy(
-                row(1, OptionalInt.of(2)), RetryPolicy.COMMANDS, Duration.ofSeconds(60), SecretMask.NONE, 0, NOW, 0.5);
+                row(1, OptionalInt.of(2)),
+                RetryPolicy.COMMANDS,
+                Duration.ofSeconds(60),
+                SecretMask.NONE,
+                0,
+                NOW,
+                0.5,
+                Duration.ZERO);
         assertThat(decide(Result.failure("no"), null, policy)).isInstanceOf(RowDecision.MarkDead.class);
     }
 
@@ -82,7 +89,14 @@ class FailurePolicyTest {
         SecretMask mask = SecretPaths.of(List.of("card"))
                 .mask(Bytes.utf8("{\"card\":\"4711\"}"), "application/json", Headers.empty());
         FailurePolicy policy = new FailurePolicy(
-                row(0, OptionalInt.of(5)), RetryPolicy.COMMANDS, Duration.ofSeconds(60), mask, 0, NOW, 0.5);
+                row(0, OptionalInt.of(5)),
+                RetryPolicy.COMMANDS,
+                Duration.ofSeconds(60),
+                mask,
+                0,
+                NOW,
+                0.5,
+                Duration.ZERO);
         SQLException duplicate = new SQLException("Key (card)=(4711) already exists", "23505");
 
         assertThat(List.of(
@@ -249,7 +263,8 @@ class FailurePolicyTest {
                 SecretMask.NONE,
                 conflicts,
                 NOW,
-                0.5);
+                0.5,
+                Duration.ZERO);
     }
 
     private static ClaimedRow named(String name) {
@@ -273,6 +288,7 @@ class FailurePolicyTest {
     }
 
     private static FailurePolicy policyFor(ClaimedRow row) {
-        return new FailurePolicy(row, RetryPolicy.COMMANDS, Duration.ofSeconds(60), SecretMask.NONE, 0, NOW, 0.5);
+        return new FailurePolicy(
+                row, RetryPolicy.COMMANDS, Duration.ofSeconds(60), SecretMask.NONE, 0, NOW, 0.5, Duration.ZERO);
     }
 }

@@ -78,6 +78,20 @@ class RowTypeTest {
                 .hasMessageContaining(".json(mapper");
     }
 
+    static class Charge {
+        final long orderId = 1;
+        final long cents = 2;
+        final transient long cache = 3;
+    }
+
+    @Test
+    void namesAFieldThatIsLostBesideWrittenOnes() {
+        String json = "{\"order_id\": 1}";
+        assertThat(UnwrittenFields.check(new Charge(), json, payload -> json).orElseThrow())
+                .contains("Charge.cents")
+                .doesNotContain("orderId", "cache");
+    }
+
     private static void assertRefused(Object command, String problem) {
         assertThatThrownBy(() -> CLIENT.commands().command(command))
                 .hasMessageContainingAll(command.getClass().getName(), problem);

@@ -18,6 +18,8 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.cfg.JsonNodeFeature;
 import tools.jackson.databind.exc.InvalidDefinitionException;
+import tools.jackson.databind.exc.InvalidFormatException;
+import tools.jackson.databind.exc.InvalidTypeIdException;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.ValueInstantiationException;
 import tools.jackson.databind.module.SimpleModule;
@@ -33,7 +35,7 @@ public class Jackson3Codec implements PayloadCodec {
 
     /** Uses a copy of the mapper that neither rounds nor invents values, and ignores unknown fields. */
     public Jackson3Codec(ObjectMapper mapper) {
-        writer = mapper;
+        writer = OmittedValues.withAllValues(mapper);
         reader = mapper.rebuild()
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -86,12 +88,26 @@ public class Jackson3Codec implements PayloadCodec {
         } else if (e instanceof InvalidDefinitionException definition && definition.getType() != null) {
             problem = Problem.UNSUPPORTED_TYPE;
             expected = definition.getType().getRawClass();
+        } else if (isUnknownConstant(e)) {
+            problem = Problem.UNKNOWN_CONSTANT;
+            expected = e instanceof InvalidTypeIdException subtype
+                    ? subtype.getBaseType().getRawClass()
+                    : expected;
         } else if (e instanceof ValueInstantiationException instantiation) {
-            problem = Problem.REJECTED_BY_CONSTRUCTOR;
             expected = instantiation.getType().getRawClass();
+            problem = expected.isEnum() ? Problem.UNKNOWN_CONSTANT : Problem.REJECTED_BY_CONSTRUCTOR;
         }
         TokenStreamLocation location = Objects.requireNonNullElse(e.getLocation(), TokenStreamLocation.NA);
         return new Mismatch(problem, pathOf(e), expected, location.getLineNr(), location.getColumnNr());
+    }
+
+    private static boolean isUnknownConstant(Exception e) {
+        if (e instanceof InvalidFormatException format && format.getValue() instanceof String name) {
+            return format.getTargetType() != null
+                    && format.getTargetType().isEnum()
+                    && name.chars().anyMatch(Character::isLetter);
+        }
+        return e instanceof InvalidTypeIdException subtype && subtype.getTypeId() != null;
     }
 
     private static List<Object> pathOf(JacksonException e) {

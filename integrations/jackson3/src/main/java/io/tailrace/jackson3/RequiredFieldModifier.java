@@ -23,7 +23,7 @@ import tools.jackson.databind.util.ClassUtil;
 /**
  * Makes Jackson reject a payload that omits a primitive bean property, which would silently stay 0 or false. Jackson
  * itself checks only constructor parameters. A field with another initial value, or with {@code @JsonSetter(nulls =
- * …)}, is optional.
+ * …)}, is optional. So is one that the mapper leaves out when it writes.
  */
 final class RequiredFieldModifier extends ValueDeserializerModifier {
 
@@ -45,7 +45,7 @@ final class RequiredFieldModifier extends ValueDeserializerModifier {
             AnnotatedMember getter = field.getAccessor();
             if (property != null && getter != null && property.getType().isPrimitive()) {
                 Nulls nulls = property.getMetadata().getValueNulls();
-                if (nulls == null || nulls == Nulls.FAIL) {
+                if ((nulls == null || nulls == Nulls.FAIL) && !OmittedValues.isOmitted(property, config)) {
                     getter.fixAccess(false);
                     builder.addOrReplaceProperty(new RequiredProperty(property, getter), true);
                 }
@@ -57,7 +57,10 @@ final class RequiredFieldModifier extends ValueDeserializerModifier {
     @Override
     public ValueDeserializer<?> modifyDeserializer(
             DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> deserializer) {
-        return wrap(deserializer);
+        Class<?> type = bean.getBeanClass();
+        return type.isPrimitive()
+                ? new OmittedValues.PrimitiveDeserializer(deserializer, type, false)
+                : wrap(deserializer);
     }
 
     private static ValueDeserializer<?> wrap(ValueDeserializer<?> deserializer) {

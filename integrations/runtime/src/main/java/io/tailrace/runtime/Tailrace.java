@@ -16,7 +16,7 @@ import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.payload.Payloads;
+import io.tailrace.executor.payload.RoundTrip;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.runtime.config.ConfigCustomizer;
@@ -150,7 +150,7 @@ public final class Tailrace implements AutoCloseable {
     /** Returns a client for the tables of the first source. */
     public TailraceClient client() {
         return TailraceClient.builder()
-                .json(handlers.payloadCodec().orElse(Payloads.DEFAULT_CODEC)::write)
+                .json(RoundTrip.writer(handlers))
                 .tables(config.sources().get(0).tables())
                 .tracing(tracing)
                 .outboxMode(config.outbox().mode())

@@ -41,7 +41,8 @@ final class TestSubscriptions {
                                 executor.handlerTimeout(),
                                 executor.onMissingHandler(),
                                 executor.stopTimeout())
-                        .with(DeadLetterPolicy.of(subscription.onDeadLetter()));
+                        .with(DeadLetterPolicy.of(subscription.onDeadLetter()))
+                        .withMissingHandlerTimeout(subscription.missing().timeout());
     }
 
     List<Rows.Due> findDue(Connection connection, Rows rows, Instant now) throws SQLException {

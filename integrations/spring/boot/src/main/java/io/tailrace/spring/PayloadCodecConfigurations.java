@@ -25,7 +25,7 @@ final class PayloadCodecConfigurations {
         @Bean
         @ConditionalOnMissingBean(PayloadCodec.class)
         Jackson3Codec tailraceJackson3Codec(JsonMapper mapper) {
-            return new Jackson3Codec(mapper);
+            return new Jackson3Codec(PayloadWriterConfigurations.Jackson3.withAllValues(mapper));
         }
     }
 
@@ -36,7 +36,7 @@ final class PayloadCodecConfigurations {
         @Bean
         @ConditionalOnMissingBean(PayloadCodec.class)
         Jackson2Codec tailraceJackson2Codec(ObjectMapper mapper) {
-            return new Jackson2Codec(mapper);
+            return new Jackson2Codec(PayloadWriterConfigurations.Jackson2.withAllValues(mapper));
         }
     }
 }

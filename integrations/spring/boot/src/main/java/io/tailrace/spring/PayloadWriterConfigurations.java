@@ -1,6 +1,9 @@
 package io.tailrace.spring;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.function.UnaryOperator;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -15,6 +18,14 @@ import tools.jackson.databind.json.JsonMapper;
 final class PayloadWriterConfigurations {
     private PayloadWriterConfigurations() {}
 
+    /** A setting that is meant for a REST API must not drop zeros and empty values. The codecs, which do the same, are optional here. */
+    private static JsonInclude.Value complete(JsonInclude.Value given) {
+        UnaryOperator<Include> widen =
+                rule -> rule == Include.NON_DEFAULT || rule == Include.NON_EMPTY ? Include.NON_NULL : rule;
+        return given.withValueInclusion(widen.apply(given.getValueInclusion()))
+                .withContentInclusion(widen.apply(given.getContentInclusion()));
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(JsonMapper.class)
     @ConditionalOnSingleCandidate(JsonMapper.class)
@@ -22,7 +33,17 @@ final class PayloadWriterConfigurations {
         @Bean
         @ConditionalOnMissingBean
         PayloadWriter tailraceJackson3Writer(JsonMapper mapper) {
-            return mapper::writeValueAsString;
+            return withAllValues(mapper)::writeValueAsString;
+        }
+
+        static JsonMapper withAllValues(JsonMapper mapper) {
+            JsonInclude.Value given = mapper.serializationConfig().getDefaultPropertyInclusion();
+            JsonInclude.Value complete = complete(given);
+            return complete.equals(given)
+                    ? mapper
+                    : mapper.rebuild()
+                            .changeDefaultPropertyInclusion(any -> complete)
+                            .build();
         }
     }
 
@@ -33,7 +54,13 @@ final class PayloadWriterConfigurations {
         @Bean
         @ConditionalOnMissingBean
         PayloadWriter tailraceJackson2Writer(ObjectMapper mapper) {
-            return mapper::writeValueAsString;
+            return withAllValues(mapper)::writeValueAsString;
+        }
+
+        static ObjectMapper withAllValues(ObjectMapper mapper) {
+            JsonInclude.Value given = mapper.getSerializationConfig().getDefaultPropertyInclusion();
+            JsonInclude.Value complete = complete(given);
+            return complete.equals(given) ? mapper : mapper.copy().setDefaultPropertyInclusion(complete);
         }
     }
 }

@@ -36,6 +36,7 @@ import org.springframework.transaction.PlatformTransactionManager;
     OriginConfigurations.FromSecurity.class,
     OriginConfigurations.FromHandler.class,
     OriginConfigurations.FromTracer.class,
+    PayloadCheck.class,
     PayloadWriterConfigurations.Jackson3.class,
     PayloadWriterConfigurations.Jackson2.class
 })
@@ -65,7 +66,8 @@ public class TailraceAutoConfiguration {
             ObjectProvider<TenantHolder> tenants,
             ObjectProvider<Tracing> tracing,
             ConfigurableEnvironment environment,
-            ObjectProvider<PayloadWriter> writers) {
+            ObjectProvider<PayloadWriter> writers,
+            PayloadCheck check) {
         // The application's own provider may not know the tenant.
         OriginProvider withTenant = OriginConfigurations.withTenant(origin, tenants.getIfAvailable());
         TailraceClient.Builder client =
@@ -74,7 +76,7 @@ public class TailraceAutoConfiguration {
         TailraceConfig given = config.getIfAvailable(settings::forClient);
         settings.requireKnown();
         client.tables(given.sources().get(0).tables()).outboxMode(given.outbox().mode());
-        writers.ifUnique(writer -> client.json(writer::write));
+        writers.ifUnique(writer -> client.json(check.around(writer)::write));
         return client.build();
     }
 
@@ -88,12 +90,15 @@ public class TailraceAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     TailraceTemplate tailraceTemplate(
-            TailraceClient client, ListableBeanFactory beans, ObjectProvider<PayloadWriter> writers) {
+            TailraceClient client,
+            ListableBeanFactory beans,
+            ObjectProvider<PayloadWriter> writers,
+            PayloadCheck check) {
         DataSource dataSource = DatabaseChoice.dataSource(beans);
         PlatformTransactionManager manager = new LateTransactionManager(() -> beans.getBean(TailraceDatabase.class));
         PayloadWriter writer = writers.getIfAvailable();
         return writer == null
                 ? new TailraceTemplate(client, dataSource, manager)
-                : new TailraceTemplate(client, dataSource, manager, writer);
+                : new TailraceTemplate(client, dataSource, manager, check.around(writer));
     }
 }

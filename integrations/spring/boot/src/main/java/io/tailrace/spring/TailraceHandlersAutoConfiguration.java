@@ -11,6 +11,9 @@ import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.handler.Upcaster;
+import io.tailrace.executor.payload.RoundTrip;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -35,6 +38,13 @@ public class TailraceHandlersAutoConfiguration {
     @Bean
     static HandlerBeans tailraceHandlerBeans(ConfigurableListableBeanFactory beans) {
         return new HandlerBeans(beans);
+    }
+
+    @Bean
+    SmartInitializingSingleton tailraceRoundTrip(
+            ObjectProvider<PayloadCheck> checks, ObjectProvider<Handlers> registries) {
+        return () -> checks.ifUnique(check -> registries.ifUnique(
+                handlers -> check.use((payload, json) -> RoundTrip.check(handlers, payload, json))));
     }
 
     @Bean

@@ -3,15 +3,19 @@ package io.tailrace.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.micrometer.tracing.CurrentTraceContext;
 import io.micrometer.tracing.TraceContext;
 import io.micrometer.tracing.Tracer;
 import io.tailrace.client.OriginProvider;
+import io.tailrace.client.TailraceCommand;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Result;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -153,6 +157,27 @@ class AutoConfigurationTest {
                     assertThat(codec.read(json.getBytes(StandardCharsets.UTF_8), Sale.class))
                             .isEqualTo(new Sale(7));
                 }));
+    }
+
+    @Test
+    void writesOnlyWhatItsHandlersCanRead() {
+        interface Payment {}
+        record Cash(long cents) implements Payment {}
+        @TailraceCommand("pay")
+        record Pay(boolean express, List<Payment> payments) {}
+        var sparse = JsonMapper.builder()
+                .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_DEFAULT));
+        runner.withBean(JsonMapper.class, sparse::build)
+                .withBean(
+                        CommandHandler.class, () -> CommandHandler.of("pay", Pay.class, (pay, row) -> Result.success()))
+                .withPropertyValues("tailrace.application-events=false")
+                .run(context -> {
+                    var tailrace = context.getBean(TailraceTemplate.class);
+                    assertThat(tailrace.toJson(new Pay(false, List.of()))).contains("false", "[]");
+                    assertThatThrownBy(() -> tailrace.command(new Pay(true, List.of(new Cash(1)))))
+                            .hasMessageContainingAll("payments[0]", "@JsonTypeInfo");
+                    assertThat(context).doesNotHaveBean(TypedEventListener.class);
+                });
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.tailrace.client.TailraceClient;
 import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -21,6 +22,7 @@ import io.tailrace.testing.TailraceTesting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -97,6 +99,24 @@ class DrainEventsTest {
                 .containsExactly("archive", "billing", "remind");
         tailrace.drain().none();
         assertThat(shop.billed).containsExactly(1);
+    }
+
+    @Test
+    void unknownConstantWaitsAsLongAsForAMissingHandler() throws SQLException {
+        tailrace = TailraceTesting.on(
+                connection,
+                Handlers.builder()
+                        .add(EventHandler.of("plans", "*", DayOfWeek.class, (day, event) -> Result.success()))
+                        .add(CommandHandler.of("plan", DayOfWeek.class, (day, command) -> Result.success()))
+                        .build());
+        CLIENT.outbox().publish(connection, Event.of("sales.planned").json("\"HOLIDAY\""));
+        CLIENT.commands()
+                .schedule(connection, Command.of("plan").json("\"HOLIDAY\"").maxAttempts(1));
+        for (int day = 0; day < 7; day++) {
+            assertThat(tailrace.drain()).hasSize(2).noneMatch(run -> run.outcome() == Run.Outcome.DEAD);
+            tailrace.advance(Duration.ofHours(25));
+        }
+        assertThat(tailrace.drain()).map(Run::outcome).containsExactly(Run.Outcome.DEAD, Run.Outcome.DEAD);
     }
 
     @Test

@@ -56,6 +56,7 @@ class BackgroundWorkRulesTest {
             // Work that ends by itself
             entry("router.OutboxRouter", "completes a start that found Kafka unreachable"),
             entry("operations.replay.job.ReplayJobs", "runs each job to its end"),
+            entry("executor.WaitingPayloads", "tries a sample of the waiting commands once"),
             entry("executor.CommandExecutor", "closes the channels in parallel"),
             entry("runtime.parts.MultiSourcePart", "starts and closes the sources in parallel"),
             entry("operations.search.TableSearch", "scans the tables in parallel"),

@@ -1,0 +1,91 @@
+package io.tailrace.executor.payload;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.databind.BeanProperty;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
+import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.util.ClassUtil;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Makes writer and reader agree on the values that Jackson can be told to leave out. */
+final class OmittedValues {
+
+    private OmittedValues() {}
+
+    /** Returns a mapper that writes zeros and empty values, which would otherwise be read as null or as a field's initial value. */
+    static ObjectMapper withAllValues(ObjectMapper mapper) {
+        JsonInclude.Value given = mapper.getSerializationConfig().getDefaultPropertyInclusion();
+        JsonInclude.Value complete = withAllValues(given);
+        return complete.equals(given) ? mapper : mapper.copy().setDefaultPropertyInclusion(complete);
+    }
+
+    private static JsonInclude.Value withAllValues(JsonInclude.Value given) {
+        UnaryOperator<Include> widen =
+                rule -> rule == Include.NON_DEFAULT || rule == Include.NON_EMPTY ? Include.NON_NULL : rule;
+        return given.withValueInclusion(widen.apply(given.getValueInclusion()))
+                .withContentInclusion(widen.apply(given.getContentInclusion()));
+    }
+
+    /** Returns whether the mapper itself leaves out this property, always or when it is 0 or false. */
+    static boolean isOmitted(BeanProperty property, DeserializationConfig config) {
+        JsonIgnore ignore = property.getAnnotation(JsonIgnore.class);
+        JsonIgnoreProperties listed = property.getContextAnnotation(JsonIgnoreProperties.class);
+        if ((ignore != null && ignore.value())
+                || (listed != null && List.of(listed.value()).contains(property.getName()))
+                || (property instanceof SettableBeanProperty settable && settable.isIgnorable())) {
+            return true;
+        }
+        Class<?> owner = property.getMember() == null
+                ? Object.class
+                : property.getMember().getDeclaringClass();
+        JsonInclude.Value inclusion = config.getDefaultPropertyInclusion(owner)
+                .withOverrides(JsonInclude.Value.from(property.getContextAnnotation(JsonInclude.class)))
+                .withOverrides(JsonInclude.Value.from(property.getAnnotation(JsonInclude.class)));
+        return inclusion.getValueInclusion() == Include.NON_DEFAULT;
+    }
+
+    /** Reads an absent primitive parameter as 0 or false if the mapper leaves that out. An explicit null stays an error. */
+    static final class PrimitiveDeserializer extends DelegatingDeserializer {
+
+        private static final long serialVersionUID = 1L;
+
+        private final Class<?> type;
+        private final boolean omitted;
+
+        PrimitiveDeserializer(JsonDeserializer<?> delegate, Class<?> type, boolean omitted) {
+            super(delegate);
+            this.type = type;
+            this.omitted = omitted;
+        }
+
+        @Override
+        protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> delegate) {
+            return new PrimitiveDeserializer(delegate, type, omitted);
+        }
+
+        @Override
+        public JsonDeserializer<?> createContextual(DeserializationContext context, @Nullable BeanProperty property)
+                throws JsonMappingException {
+            JsonDeserializer<?> delegate =
+                    context.handleSecondaryContextualization(_delegatee, property, context.constructType(type));
+            return property != null && isOmitted(property, context.getConfig())
+                    ? new PrimitiveDeserializer(delegate, type, true)
+                    : delegate;
+        }
+
+        @Override
+        public Object getAbsentValue(DeserializationContext context) throws JsonMappingException {
+            return omitted ? ClassUtil.defaultValue(type) : super.getAbsentValue(context);
+        }
+    }
+}

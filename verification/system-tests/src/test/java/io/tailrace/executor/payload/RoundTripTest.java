@@ -1,0 +1,201 @@
+package io.tailrace.executor.payload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tailrace.client.OrderingKey;
+import io.tailrace.client.RowType;
+import io.tailrace.client.TailraceClient;
+import io.tailrace.client.TailraceCommand;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.handler.PayloadUnreadable;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.jackson3.Jackson3Codec;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.time.DayOfWeek;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.json.JsonMapper;
+
+@ParameterizedClass
+@ValueSource(ints = {2, 3})
+class RoundTripTest {
+    private static final JsonInclude.Value NO_DEFAULTS =
+            JsonInclude.Value.construct(JsonInclude.Include.NON_DEFAULT, JsonInclude.Include.NON_DEFAULT);
+
+    private final PayloadCodec codec;
+    private final PayloadCodec sparse;
+
+    RoundTripTest(int jackson) {
+        codec = jackson == 2 ? Payloads.DEFAULT_CODEC : new Jackson3Codec(JsonMapper.shared());
+        sparse = jackson == 2
+                ? new Jackson2Codec(new ObjectMapper().setDefaultPropertyInclusion(NO_DEFAULTS))
+                : new Jackson3Codec(JsonMapper.builder()
+                        .changeDefaultPropertyInclusion(any -> NO_DEFAULTS)
+                        .build());
+    }
+
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+    public static class SparseBean {
+        public boolean express;
+        public int copies = 1;
+    }
+
+    @TailraceCommand("made")
+    public static final class Made {
+        public final long cents;
+
+        private Made(long euros, long rest) {
+            cents = 100 * euros + rest;
+        }
+    }
+
+    sealed interface Payment {}
+
+    record Cash(long cents) implements Payment {}
+
+    @TailraceCommand("pay")
+    record Pay(Payment payment) {}
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+    @JsonSubTypes(@JsonSubTypes.Type(value = Parcel.class, name = "parcel"))
+    interface Freight {}
+
+    record Parcel() implements Freight {}
+
+    @Test
+    void readsWhatAnnotationsLeaveOut() throws Exception {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        record OnType(boolean express, char grade, double weight) {}
+        record OnField(
+                long id,
+
+                @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+                int count) {}
+        record Ignored(long id, @JsonIgnore int cache) {}
+        @JsonIgnoreProperties("cache")
+        record Listed(long id, int cache) {}
+        record ReadOnly(
+                long id,
+
+                @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+                int cache) {}
+
+        assertThat(List.of(
+                        new OnType(false, '\0', 0),
+                        new OnField(1, 0),
+                        new Ignored(1, 0),
+                        new Listed(1, 0),
+                        new ReadOnly(1, 0),
+                        new SparseBean()))
+                .allSatisfy(payload -> assertThat(read(codec, codec.write(payload), payload.getClass()))
+                        .usingRecursiveComparison()
+                        .isEqualTo(payload));
+        assertThatThrownBy(() -> read(codec, "{}", OnField.class)).hasMessageContaining("missing or null in field id");
+        assertThatThrownBy(() -> read(codec, "{\"express\": null}", OnType.class))
+                .hasMessageContaining("missing or null");
+    }
+
+    @Test
+    void mapperThatOmitsDefaultsLosesNoValue() throws Exception {
+        record Empty(boolean express, Integer count, String note, List<String> lines, Map<String, String> notes) {}
+        Empty payload = new Empty(false, 0, "", List.of(), Map.of("a", ""));
+        assertThat(read(codec, sparse.write(payload), Empty.class)).isEqualTo(payload);
+        // As a client writes it with the mapper itself.
+        assertThat(read(sparse, "{}", Cash.class)).isEqualTo(new Cash(0));
+    }
+
+    @Test
+    void refusesToWriteWhatItsHandlerCannotRead() {
+        for (Object payload : List.of(new Made(47, 11), new Pay(new Cash(4711)))) {
+            assertThatThrownBy(() -> write(handlersOf(payload.getClass()), payload))
+                    .hasMessageContainingAll("cannot construct", "@JsonCreator")
+                    .hasMessageNotContaining("4711");
+            // Another application may have a type that can read it.
+            write(Handlers.none(), payload);
+        }
+    }
+
+    @Test
+    void startNamesOnlyTypesThatNoPayloadFits() {
+        assertThat(RoundTrip.problems(handlersOf(Made.class)))
+                .singleElement()
+                .asString()
+                .contains("Made");
+        assertThat(RoundTrip.problems(handlersOf(Pay.class))).isEmpty();
+    }
+
+    @Test
+    void findsAValueThatIsWrittenButNotRead() throws Exception {
+        record Note(
+                long id,
+
+                @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+                String text) {}
+        String json = codec.write(new Note(1, "s3cret"));
+        assertThat(UnreadFields.lost(json.getBytes(StandardCharsets.UTF_8), read(codec, json, Note.class), codec))
+                .contains("the value in field text is not read");
+    }
+
+    @Test
+    void refusesAnObjectWhoseFieldsAreNotWritten() {
+        @TailraceCommand("charge")
+        @SuppressWarnings("UnusedVariable") // Has no getters on purpose.
+        class Fields {
+            @OrderingKey
+            final String order = "o-1";
+
+            final BigDecimal amount = BigDecimal.TEN;
+        }
+        @TailraceCommand("charge-all")
+        record Nested(List<Fields> charges) {}
+        @TailraceCommand("sweep")
+        record Skipped(@JsonIgnore Fields cache, Map<String, String> options) {}
+
+        var client = TailraceClient.builder()
+                .json(JsonMapper.shared()::writeValueAsString)
+                .build();
+        for (Object payload : List.of(new Fields(), new Nested(List.of(new Fields())))) {
+            assertThatThrownBy(() -> client.commands().command(payload)).hasMessageContainingAll("amount", "getter");
+        }
+        client.commands().command(new Skipped(new Fields(), Map.of()));
+    }
+
+    @Test
+    void tellsUnknownConstantsFromOtherFaults() {
+        record Plan(DayOfWeek day, Map<DayOfWeek, String> notes, Freight freight) {}
+        assertThat(List.of("{'day': 'S3CRET'}", "{'notes': {'S3CRET': ''}}", "{'freight': {'type': 'S3CRET'}}"))
+                .allSatisfy(json -> assertThatThrownBy(() -> read(codec, json.replace('\'', '"'), Plan.class))
+                        .hasMessageContaining("no such constant")
+                        .hasMessageNotContaining("S3CRET"));
+        assertThat(List.of("{'day': 2}", "{'day': '2'}", "{'day': ''}", "{'day': {}}", "{'freight': {}}"))
+                .allSatisfy(json -> assertThatThrownBy(() -> read(codec, json.replace('\'', '"'), Plan.class))
+                        .hasMessageNotContaining("no such constant"));
+    }
+
+    private Handlers handlersOf(Class<?> type) {
+        var handler = CommandHandler.of(RowType.ofCommand(type).name(), type, (payload, command) -> Result.success());
+        return Handlers.builder().add(handler).payloadCodec(codec).build();
+    }
+
+    private static void write(Handlers handlers, Object payload) {
+        RowType.toCommand(payload, RoundTrip.writer(handlers));
+    }
+
+    private static Object read(PayloadCodec reader, String json, Class<?> type) throws PayloadUnreadable {
+        return Payloads.read(json.getBytes(StandardCharsets.UTF_8), List.of(), reader, type);
+    }
+}
