@@ -2,6 +2,7 @@ package io.tailrace.executor.run;
 
 import io.tailrace.client.Commands;
 import io.tailrace.client.Outbox;
+import io.tailrace.client.OutboxHook;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.record.Bytes;
@@ -16,6 +17,7 @@ import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.HandlerWrapper;
 import io.tailrace.executor.handler.PayloadUnreadable;
+import io.tailrace.executor.payload.RoundTrip;
 import java.sql.Connection;
 import java.time.Instant;
 import java.util.Map;
@@ -90,7 +92,7 @@ class HandlerContext implements CommandContext {
     private TailraceClient client() {
         if (client == null) {
             client = TailraceClient.builder()
-                    .json(channel.handlers().codec()::write)
+                    .json(RoundTrip.writer(channel.handlers().handlers()))
                     .tables(channel.source().tables())
                     .tracing(channel.handlers().handlers().tracing().orElse(null))
                     .outboxMode(channel.outboxMode())
@@ -133,6 +135,9 @@ class HandlerContext implements CommandContext {
         }
         T value = channel.handlers().read(row, eventVersion(), handler, type);
         cachedPayload = value;
+        if (!channel.handlers().isCommands()) {
+            OutboxHook.hasRow(value);
+        }
         return value;
     }
 

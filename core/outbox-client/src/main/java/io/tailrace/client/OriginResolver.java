@@ -17,13 +17,16 @@ final class OriginResolver {
         this.provider = provider;
     }
 
+    Origin current() {
+        return provider.current();
+    }
+
     /**
      * Returns the origin for the columns of a batch, whose headers take the roles that do not fit there.
      *
      * @throws IllegalArgumentException if another field is too long
      */
-    Origin current(RowBatch batch) {
-        Origin origin = provider.current();
+    Origin fit(Origin origin, RowBatch batch) {
         return new Origin(
                 TextValidator.checkOptional("tenant_id", origin.tenantId(), Origin.MAX_ID),
                 TextValidator.checkOptional("user_id", origin.userId(), Origin.MAX_ID),

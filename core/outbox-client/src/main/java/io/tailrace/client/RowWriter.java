@@ -24,7 +24,16 @@ final class RowWriter {
     }
 
     List<RowBatch.Written> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql) throws SQLException {
-        Origin origin = origins.current(batch);
+        return write(connection, batch, sql, currentOrigin());
+    }
+
+    Origin currentOrigin() {
+        return origins.current();
+    }
+
+    List<RowBatch.Written> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql, Origin given)
+            throws SQLException {
+        Origin origin = origins.fit(given, batch);
         if (tracing == null || batch.size() == 0) {
             return batch.write(connection, sql, origin, ids);
         }

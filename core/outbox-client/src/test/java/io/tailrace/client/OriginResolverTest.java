@@ -29,8 +29,8 @@ class OriginResolverTest {
         try {
             for (int count : List.of(100, 2000)) {
                 var origins = new OriginResolver(() -> Origin.NONE.withUser("u", "role-name,".repeat(count)));
-                assertThat(origins.current(oneRow()).userRoles()).startsWith("role-name,".repeat(46));
-                assertThat(origins.current(oneRow()).userRoles()).hasSizeLessThanOrEqualTo(512);
+                assertThat(origins.fit(origins.current(), oneRow()).userRoles()).startsWith("role-name,".repeat(46));
+                assertThat(origins.fit(origins.current(), oneRow()).userRoles()).hasSizeLessThanOrEqualTo(512);
             }
         } finally {
             logger.setFilter(null);
@@ -39,7 +39,7 @@ class OriginResolverTest {
     }
 
     private static void resolve(Origin origin) {
-        new OriginResolver(() -> origin).current(oneRow());
+        new OriginResolver(() -> origin).fit(origin, oneRow());
     }
 
     private static RowBatch oneRow() {
