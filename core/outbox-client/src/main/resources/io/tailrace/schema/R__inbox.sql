@@ -87,6 +87,29 @@ BEGIN
 END
 $sql$;
 
+-- Deletes old marks of complete_delivery, for a database in which no upkeep runs, and returns their number. Rows of executors have
+-- a source, and stay. Ids are ordered by time, so the primary key meets the oldest rows first.
+CREATE OR REPLACE FUNCTION ${schema}.purge_inbox(subscription text, older_than interval, max_rows integer DEFAULT NULL) RETURNS bigint
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    deleted bigint;
+BEGIN
+    PERFORM ${schema}.require_inbox_access(purge_inbox.subscription);
+    IF purge_inbox.subscription IS NULL OR (older_than >= interval '1 hour') IS NOT TRUE OR max_rows < 1 THEN
+        RAISE invalid_parameter_value USING
+            MESSAGE = 'purge_inbox needs a subscription, an older_than of at least 1 hour, and a max_rows of at least 1 if one is given',
+            HINT = 'A purged event is handled again if it arrives again, so choose more than the retention of its topic.';
+    END IF;
+    DELETE FROM ${schema}.delivery d WHERE (d.subscription, d.event_id) IN (
+        SELECT o.subscription, o.event_id FROM ${schema}.delivery o
+            WHERE o.subscription = purge_inbox.subscription AND o.source IS NULL AND o.status = 'COMPLETED'
+                AND o.completed_at < now() - older_than
+            ORDER BY o.event_id LIMIT max_rows);
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    RETURN deleted;
+END
+$sql$;
+
 -- If an administrator runs the upgrade, the owner of the functions must still be able to use the table.
 DO $sql$
 DECLARE

@@ -55,6 +55,23 @@ class InboxTest {
     }
 
     @Test
+    void purgesOnlyOldMarksOfOneConsumer(Stack stack) throws Exception {
+        stack.execute("""
+                INSERT INTO tailrace.delivery (subscription, event_id, source, status, completed_at)
+                SELECT name, gen_random_uuid(), source, 'COMPLETED', now() - days * interval '1 day'
+                FROM (VALUES ('billing', NULL), ('billing', '/shop'), ('shipping', NULL)) v (name, source),
+                     unnest('{29, 31, 32, 33}'::int[]) days""");
+
+        assertThat(rows(stack, "SELECT tailrace.purge_inbox('billing', '30 days', 1)"))
+                .containsExactly("1");
+        assertThat(rows(stack, "SELECT tailrace.purge_inbox('billing', '30 days')"))
+                .containsExactly("2");
+        assertThat(rows(stack, "SELECT count(*) FROM tailrace.delivery")).containsExactly("9");
+        assertThatThrownBy(() -> stack.execute("SELECT tailrace.purge_inbox('billing', '30')"))
+                .hasMessageContaining("at least 1 hour");
+    }
+
+    @Test
     void failedWorkIsNotRecorded(Stack stack) throws Exception {
         try (Connection connection = begin(stack)) {
             assertThatThrownBy(() -> INBOX.once(connection, "billing", event, () -> {

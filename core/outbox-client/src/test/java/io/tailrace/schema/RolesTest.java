@@ -89,6 +89,7 @@ class RolesTest {
                     List.of(
                             "SELECT tailrace.begin_delivery('shipping', :id)",
                             "SELECT tailrace.complete_delivery('shipping', :id)",
+                            "SELECT tailrace.purge_inbox('shipping', '30 days')",
                             "DELETE FROM tailrace.inbox_owner")),
             Map.entry(
                     "Mark any event as handled, under a name that is not reserved",

@@ -43,6 +43,7 @@ class ReferencePagesTest {
             "resume_schedule",
             "run_schedule_now",
             "drop_schedule",
+            "purge_inbox",
             "list_schedules",
             "list_occurrences",
             "list_limits");
