@@ -852,6 +852,36 @@ tests:
               runbook: runbooks/TailraceVerifyBlind.md
       - {alertname: TailraceVerifyBlind, eval_time: 71m}
 
+  - name: a subscribed topic is compacted
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_upkeep_unsafe_topic_settings{source="shop"}', values: 0 0 1 1 0 0}
+    alert_rule_test:
+      - {alertname: TailraceTopicUnsafe, eval_time: 1m}
+      - alertname: TailraceTopicUnsafe
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, source: shop}
+            exp_annotations:
+              summary: Kafka may remove records of shop that are still needed.
+              runbook: runbooks/TailraceTopicUnsafe.md
+      - {alertname: TailraceTopicUnsafe, eval_time: 5m}
+
+  - name: three purges in a row are postponed
+    interval: 5m
+    input_series:
+      - {series: 'tailrace_upkeep_purge_blocked{source="shop"}', values: 1x80 NaN 1x80 0x12}
+    alert_rule_test:
+      - {alertname: TailraceTablesGrowing, eval_time: 12h}
+      - alertname: TailraceTablesGrowing
+        eval_time: 13h10m
+        exp_alerts:
+          - exp_labels: {severity: warning, source: shop}
+            exp_annotations:
+              summary: The tables of shop are not purged, or one has doubled in a week.
+              runbook: runbooks/TailraceTablesGrowing.md
+      - {alertname: TailraceTablesGrowing, eval_time: 14h10m}
+
   - name: no process gets the lock
     interval: 1m
     input_series:

@@ -331,6 +331,24 @@ groups:
         annotations:
           summary: The rows of {{ $labels.source }} have not been verified for an hour.
           runbook: runbooks/TailraceVerifyBlind.md
+      - alert: TailraceTopicUnsafe
+        expr: max by (namespace, source) (tailrace_upkeep_unsafe_topic_settings) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Kafka may remove records of {{ $labels.source }} that are still needed.
+          runbook: runbooks/TailraceTopicUnsafe.md
+      - alert: TailraceTablesGrowing
+        # The range bridges a restart, after which the gauge has no value until the first purge.
+        expr: >-
+          max by (namespace, source) (max_over_time(tailrace_upkeep_purge_blocked[30m])) > 0
+          or max by (namespace, source) (
+            max by (namespace, source, table) (tailrace_upkeep_table_size_bytes > 10 * 2^30)
+            > 2 * max by (namespace, source, table) (tailrace_upkeep_table_size_bytes offset 7d))
+        for: 13h
+        labels: {severity: warning}
+        annotations:
+          summary: The tables of {{ $labels.source }} are not purged, or one has doubled in a week.
+          runbook: runbooks/TailraceTablesGrowing.md
       - alert: TailraceNoUpkeep
         expr: max by (namespace, source) (tailrace_upkeep_active) < 1
         for: 30m

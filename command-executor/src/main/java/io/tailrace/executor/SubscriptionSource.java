@@ -4,6 +4,8 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicRisks;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.RetentionConfig;
@@ -41,6 +43,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
 
     private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(3);
 
+    private static final Duration RISK_INTERVAL = Duration.ofSeconds(30);
+
     private static final Duration CREATE_TIMEOUT = Duration.ofSeconds(10);
 
     private final TailraceConfig config;
@@ -61,6 +65,9 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     private boolean started;
 
     private final SubscriptionPatterns patterns;
+
+    private Deadline nextRiskCheck = Deadline.after(Duration.ZERO);
+    private List<String> risks = List.of();
 
     /** @param routes supplies the current routes, which a reload may change */
     SubscriptionSource(
@@ -106,7 +113,23 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         if (started && patterns.role() != Role.AWAIT_HANDOVER) {
             hidden.problem().ifPresentOrElse(workers::markWaiting, workers::markReady);
         }
+        warnOfCompaction(admin, wanted);
         return Optional.of(started ? DISCOVERY_INTERVAL : ExecutorConsumer.BACKOFF);
+    }
+
+    /** The subscription reads on, because each pause would let compaction remove more. */
+    private void warnOfCompaction(Admin admin, SubscribedTopics wanted) {
+        if (nextRiskCheck.isExpired()) {
+            nextRiskCheck = Deadline.after(RISK_INTERVAL);
+            List<String> found = new TopicRisks(admin, config)
+                    .ofDestinations(
+                            subscription.name(),
+                            topics.stream().filter(wanted::isRoutedTo).toList());
+            found.stream()
+                    .filter(risk -> !risks.contains(risk))
+                    .forEach(risk -> LOG.warn("Events can be lost: {}", risk));
+            risks = found;
+        }
     }
 
     /** A router recreates them only if its configuration has the subscription. It reports those that stay missing. */
@@ -213,6 +236,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
 
     private void consume(List<String> initialized) {
         topics = List.copyOf(initialized);
+        nextRiskCheck = Deadline.after(Duration.ZERO);
         Supplier<List<String>> toRead = () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics;
         EventDecoder decoder = new EventDecoder(
                 subscription,

@@ -316,7 +316,11 @@ final class Demo {
             lines.addAll(database.describeUnfinishedCommands(MAX_REPORTED_ROWS));
             TailraceConfig config = stack.config();
             Readings readings = new DirectReadings(
-                    config, new StatusCollector(config, clock).collect(), source -> List.of(), clock);
+                    config,
+                    config.router().routes(),
+                    new StatusCollector(config, clock).collect(),
+                    source -> List.of(),
+                    clock);
             StatusVerdict verdict = StatusVerdict.of(config, readings, clock.instant());
             Stream.concat(Stream.of(verdict.headline()), verdict.others().stream())
                     .filter(concern -> concern.kind() != Concern.Kind.NONE)

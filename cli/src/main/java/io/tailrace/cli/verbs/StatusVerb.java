@@ -66,6 +66,7 @@ public final class StatusVerb extends Verb.WithOutput {
         problems.addAll(checkMovedTables(loadedConfig, report));
         DirectReadings readings = new DirectReadings(
                 patient,
+                patient.router().routes(),
                 report,
                 source -> Objects.requireNonNull(engines.get(source.name())).refusals(),
                 clock);

@@ -67,8 +67,9 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
         output.printWrapped(
                 "",
                 switch (result(reports)) {
-                    case "wrong" -> "WRONG: %,d missing, %,d doubled.".formatted(missing, doubled);
-                    case "incomplete" -> "Incomplete: no wrong row was found, but not all could be checked.";
+                    case "wrong" -> "WRONG: %,d missing, %,d doubled.".formatted(missing, doubled) + share(reports);
+                    case "incomplete" ->
+                        "Incomplete: no wrong row was found, but not all could be checked." + share(reports);
                     default -> "Clean: no row is missing or doubled." + unread(reports) + unsearched(reports);
                 });
     }
@@ -81,6 +82,21 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
             table = table.whole(verdict.text(), row -> row.get(verdict.text()));
         }
         return table;
+    }
+
+    private static String share(List<VerifyReport> reports) {
+        long all = reports.stream()
+                .flatMapToLong(report -> Stream.of(Verdict.values()).mapToLong(report::count))
+                .sum();
+        long judged = all
+                - reports.stream()
+                        .mapToLong(report ->
+                                report.count(Verdict.UNKNOWN) + report.reach().unreadRows())
+                        .sum();
+        return judged == all
+                ? ""
+                : " Checked to the end: %,d of %s (%d %%)."
+                        .formatted(judged, Plural.of(all, "row"), 100 * judged / all);
     }
 
     private static String unread(List<VerifyReport> reports) {

@@ -32,8 +32,9 @@ public final class MarkerBugCheck {
     private static final int TIMEOUT_MILLIS = 5_000;
 
     private static final String WARNING = "Kafka at %s is version 4.3 or later. Such brokers can lose, double or block"
-            + " rows without an error if a partition has no leader when a transaction ends (KAFKA-20734). Use Kafka 4.2,"
-            + " or see 'Brokers since 4.3' in docs/run/outages.md. If your brokers are patched, set"
+            + " rows without an error if a partition has no leader when a transaction ends (KAFKA-20734). That takes the"
+            + " loss of all its in-sync replicas, so keep three, or use Kafka 4.2.2."
+            + " See 'Brokers since 4.3' in docs/run/outages.md. If your brokers are patched, set"
             + " kafka.marker-bug-warning to false";
 
     /** The bootstrap servers of the clusters that this process has checked. */
@@ -79,8 +80,13 @@ public final class MarkerBugCheck {
         }
     }
 
+    /** Whether the brokers are of version 4.3 or later, patched or not. */
+    public static boolean isAffectedVersion(Admin admin) {
+        return supportedLevel(admin) >= FIRST_AFFECTED_LEVEL;
+    }
+
     private static Optional<String> warning(Admin admin, KafkaConfig kafka) {
-        boolean isAffected = supportedLevel(admin) >= FIRST_AFFECTED_LEVEL && !hasWorkaround(admin);
+        boolean isAffected = isAffectedVersion(admin) && !hasWorkaround(admin);
         return isAffected ? Optional.of(WARNING.formatted(kafka.bootstrapServers())) : Optional.empty();
     }
 

@@ -3,6 +3,7 @@ package io.tailrace.operations.progress;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.TopicRisks;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -79,6 +80,11 @@ public final class KafkaWatch implements AutoCloseable {
     /** @param current the same configuration with other subscriptions */
     public KafkaProgress progress(TailraceConfig current) {
         return call(admin -> KafkaProgress.read(current, admin, clock));
+    }
+
+    /** Returns the {@link TopicRisks} that upkeep has found last. */
+    public List<String> storedTopicRisks() {
+        return call(admin -> TopicRisks.stored(config.with(kafka)));
     }
 
     /**

@@ -26,9 +26,9 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         PARTIAL,
         /** Something could not be read. */
         UNKNOWN,
-        /** Rows are late, or were set aside. */
+        /** Rows are late or at risk, or were set aside. */
         WARNING,
-        /** Rows do not move, or soon will not. */
+        /** Rows are wrong, do not move, or soon will not. */
         CRITICAL;
 
         public String text() {
@@ -42,6 +42,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         ENGINE_REFUSED(Level.CRITICAL),
         PART_DOWN(Level.CRITICAL),
         MOVED_TABLE(Level.CRITICAL),
+        ROWS_WRONG(Level.CRITICAL),
         SLOT_AT_RISK(Level.CRITICAL),
         DESTINATION_DOWN(Level.CRITICAL),
         KEYS_STOPPED(Level.CRITICAL),
@@ -49,6 +50,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         CIRCUIT_OPEN(Level.CRITICAL),
         STILL_READING(Level.UNKNOWN),
         PART_WAITING(Level.WARNING),
+        TOPIC_UNSAFE(Level.WARNING),
         PART_BEHIND(Level.WARNING),
         KEYS_RETRYING(Level.WARNING),
         DEAD_LETTERS(Level.WARNING),

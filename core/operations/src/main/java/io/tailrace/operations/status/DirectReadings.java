@@ -1,6 +1,9 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.TopicRisks;
+import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
@@ -18,6 +21,7 @@ import io.tailrace.operations.status.StatusCollector.SourceStatus;
 import io.tailrace.operations.status.StatusCollector.StatusReport;
 import io.tailrace.operations.trace.RowTracer;
 import io.tailrace.operations.trace.WaitingKey;
+import io.tailrace.operations.verify.VerifyRecords;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +31,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +42,7 @@ public final class DirectReadings implements Readings {
     private static final Duration HISTORY = Duration.ofMinutes(5);
 
     private final TailraceConfig config;
+    private final RoutesConfig routes;
     private final StatusReport report;
     private final Function<SourceConfig, List<String>> refusals;
     private final Clock clock;
@@ -44,8 +50,13 @@ public final class DirectReadings implements Readings {
 
     /** @param refusals gives the reasons why a source's engine would not start */
     public DirectReadings(
-            TailraceConfig config, StatusReport report, Function<SourceConfig, List<String>> refusals, Clock clock) {
+            TailraceConfig config,
+            RoutesConfig routes,
+            StatusReport report,
+            Function<SourceConfig, List<String>> refusals,
+            Clock clock) {
         this.config = config;
+        this.routes = routes;
         this.report = report;
         this.refusals = refusals;
         this.clock = clock;
@@ -103,6 +114,20 @@ public final class DirectReadings implements Readings {
     @Override
     public Reading<List<String>> movedTables(SourceConfig source) {
         return fromDatabase(source, () -> StatusCollector.movedTables(source, new OperatorDatabase(source)));
+    }
+
+    @Override
+    public Reading<List<String>> topicRisks() {
+        return fromKafka(() -> {
+            try (Admin admin = KafkaClients.admin(config.kafka())) {
+                return new TopicRisks(admin, config).all(routes);
+            }
+        });
+    }
+
+    @Override
+    public Reading<VerifyRecords.State> verification(SourceConfig source) {
+        return fromKafka(new VerifyRecords(config.of(source))::read);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.tailrace.operations.history.History;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.operations.trace.WaitingKey;
+import io.tailrace.operations.verify.VerifyRecords;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,12 @@ public interface Readings {
 
     /** The problems of the moved tables, each with its remedy. */
     Reading<List<String>> movedTables(SourceConfig source);
+
+    /** The topic settings under which Kafka removes records that a part needs, each with its remedy. */
+    Reading<List<String>> topicRisks();
+
+    /** What upkeep's verification has stored. */
+    Reading<VerifyRecords.State> verification(SourceConfig source);
 
     /** The errors of further reads that the caller shows beside the verdict. */
     default List<String> otherErrors() {

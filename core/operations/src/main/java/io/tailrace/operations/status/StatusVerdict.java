@@ -11,6 +11,7 @@ import io.tailrace.operations.status.Concern.Kind;
 import io.tailrace.operations.status.Concern.Line;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.operations.trace.WaitingKey;
+import io.tailrace.operations.verify.VerifyRecords;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,6 +41,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         Inquiry inquiry = new Inquiry(config, readings);
         FlowReport flow = inquiry.checkParts();
         inquiry.checkRows(now);
+        inquiry.checkLosses();
         inquiry.checkIncidents();
         List<Concern> all = ranked(inquiry.conclude());
         return all.isEmpty()
@@ -151,6 +153,42 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                                     .formatted(suffix));
                         }
                     });
+        }
+
+        void checkLosses() {
+            take(KAFKA, "The topics' settings", readings.topicRisks())
+                    .orElse(List.of())
+                    .forEach(risk -> concerns.add(
+                            Concern.of(Kind.TOPIC_UNSAFE, "Kafka may remove records that are still needed", risk)));
+            for (SourceConfig source : config.sources()) {
+                take(KAFKA, "The last verification", readings.verification(source))
+                        .ifPresent(state -> checkVerification(state, FlowReport.suffix(config, source)));
+            }
+        }
+
+        private void checkVerification(VerifyRecords.State state, String suffix) {
+            state.alarm()
+                    .ifPresent(alarm -> concerns.add(Concern.of(
+                                    Kind.ROWS_WRONG,
+                                    "Rows%s are wrong: %s missing, %s doubled"
+                                            .formatted(
+                                                    suffix,
+                                                    Amounts.number(alarm.missing()),
+                                                    Amounts.number(alarm.doubled())),
+                                    "Upkeep has found them. List them with their remedies, mend them, and verify again.")
+                            .run("tailrace verify --since " + alarm.since())));
+            if (config.verify().every().isZero()) {
+                return;
+            }
+            state.backlog()
+                    .ifPresent(backlog -> leftOut.add(
+                            "The rows%s since an outage are not verified yet. See: tailrace verify --since %s"
+                                    .formatted(suffix, backlog.since())));
+            state.lastPass()
+                    .filter(pass -> pass.percent() < 100)
+                    .ifPresent(pass -> leftOut.add(
+                            "Upkeep's last verification%s covered %s %% of its time. To cover more, raise verify.max-records."
+                                    .formatted(suffix, pass.percent())));
         }
 
         /** A part that lacks something stays in its consumer group, so only its own report shows the cause. */

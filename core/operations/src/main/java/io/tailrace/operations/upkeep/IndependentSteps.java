@@ -30,6 +30,10 @@ final class IndependentSteps {
         }
     }
 
+    boolean hasFailed() {
+        return firstFailure != null;
+    }
+
     void throwFirstFailure() throws SQLException {
         if (firstFailure instanceof SQLException sqlError) {
             throw sqlError;

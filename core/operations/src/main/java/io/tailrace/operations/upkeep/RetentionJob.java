@@ -53,6 +53,7 @@ final class RetentionJob {
     private final PurgeLock purgeLock;
     private final UpkeepMetrics metrics;
     private final InstantSource clock;
+    private boolean hasReachedAllTables;
 
     RetentionJob(TailraceConfig config, UpkeepMetrics metrics, InstantSource clock) {
         this.config = config;
@@ -67,6 +68,7 @@ final class RetentionJob {
     /** Continues with the other channels and tables if one fails, and then throws the first failure. */
     void runPass(Connection connection, StopSignal stop) throws SQLException {
         IndependentSteps steps = new IndependentSteps(stop);
+        hasReachedAllTables = false;
         if (!retention.dead().isZero()) {
             steps.run(() -> expire(Topics.EVENTS));
             steps.run(() -> expireCommands(connection, stop));
@@ -76,6 +78,8 @@ final class RetentionJob {
         if (config.redact().scrubs() && !config.redact().events().isEmpty()) {
             steps.run(this::warnOfKeptSecrets);
         }
+        metrics.recordPurgeBlocked(
+                steps.hasFailed() || !(hasReachedAllTables || retention.done().isZero()));
         steps.throwFirstFailure();
     }
 
@@ -143,6 +147,7 @@ final class RetentionJob {
         steps.run(() -> purge(connection, RowPurger.ofInbox(tables), retention.inbox(), horizon, letters, stop));
         RowPurger events = RowPurger.ofEvents(tables, config.subscriptionNames());
         steps.run(() -> purge(connection, events, retention.done(), horizon, letters, stop));
+        hasReachedAllTables = true;
     }
 
     /** A recreated topic is empty, although the dead letters that reconcile will restore need their rows. */

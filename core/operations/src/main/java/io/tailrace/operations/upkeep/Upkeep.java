@@ -62,6 +62,7 @@ public final class Upkeep implements Part {
     private final InstantSource clock;
     private final BackgroundLoop jobLoop;
     private final StopSignal stop;
+    private final StorageWatch storage;
     private final VerifyJob verification;
     private final BackgroundLoop verifyLoop;
 
@@ -92,6 +93,7 @@ public final class Upkeep implements Part {
         for (String subscription : config.subscriptionNames()) {
             reconcilers.add(new LostRowReconciler(config, subscription, rhythm.overdue(), metrics, clock));
         }
+        this.storage = new StorageWatch(config.source().tables(), metrics);
         this.config = config;
         this.clock = clock;
         this.jobLoop = BackgroundLoop.paced(
@@ -227,6 +229,7 @@ public final class Upkeep implements Part {
         reconcilers.forEach(each -> steps.run(() -> each.runPass(session, stop)));
         steps.run(this::discoverSubscriptions);
         discovered.values().forEach(each -> steps.run(() -> each.runPass(session, stop)));
+        steps.run(() -> storage.measureTables(session));
         steps.throwFirstFailure();
     }
 
@@ -241,6 +244,7 @@ public final class Upkeep implements Part {
         }
         discovered.keySet().retainAll(all.subscriptionNames());
         metrics.retainOverdue(all.channels());
+        storage.checkTopics(all, verification.routes());
         for (String name : all.subscriptionNames()) {
             if (!config.subscriptionNames().contains(name) && !discovered.containsKey(name)) {
                 discovered.put(name, new LostRowReconciler(all, name, rhythm.overdue(), metrics, clock));

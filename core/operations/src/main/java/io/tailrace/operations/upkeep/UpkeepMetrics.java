@@ -54,6 +54,9 @@ public final class UpkeepMetrics {
     private volatile @Nullable Long verifiedNanos;
 
     private volatile double unknownRows = Double.NaN;
+    private volatile double unsafeSettings = Double.NaN;
+    private volatile double purgeBlocked = Double.NaN;
+    private final Map<String, Double> tableBytes = new ConcurrentHashMap<>();
 
     private record CheckResult(OverdueCounts counts, boolean isLag) {}
 
@@ -68,6 +71,12 @@ public final class UpkeepMetrics {
                 "seconds",
                 () -> aggregate(OverdueCounts::oldestSeconds));
         gauge("lagging", "1 if lag explains the overdue rows", null, this::lagging);
+        gauge("unsafe.topic.settings", "Topic settings that can lose needed records", null, () -> unsafeSettings);
+        gauge(
+                "purge.blocked",
+                "1 if the last purge failed or was postponed",
+                null,
+                () -> active.getAsBoolean() ? purgeBlocked : Double.NaN);
         this.dispatched = counters("dispatched.rows", "Rows dispatched again", tags);
         this.announced = counters("requested.dead.letters", "Dead letters requested again", tags);
         for (Job job : Job.values()) {
@@ -170,6 +179,25 @@ public final class UpkeepMetrics {
                 .forEach(counter -> counter.increment((double) rows));
     }
 
+    void recordPurgeBlocked(boolean isBlocked) {
+        purgeBlocked = isBlocked ? 1 : 0;
+    }
+
+    void recordUnsafeSettings(int settings) {
+        unsafeSettings = settings;
+    }
+
+    void recordTableSize(String table, double bytes) {
+        if (tableBytes.put(table, bytes) == null) {
+            Gauge.builder(PREFIX + "table.size", () -> tableBytes.getOrDefault(table, Double.NaN))
+                    .description("Size of a table with its indexes and partitions")
+                    .baseUnit("bytes")
+                    .tags(tags.and("table", table))
+                    .strongReference(true)
+                    .register(registry);
+        }
+    }
+
     void recordFailure(Job job) {
         failures(job).forEach(Counter::increment);
     }
@@ -181,6 +209,8 @@ public final class UpkeepMetrics {
     /** Resets the gauges to NaN, because another instance may report them now. */
     void resetGauges() {
         results.clear();
+        unsafeSettings = Double.NaN;
+        tableBytes.replaceAll((table, bytes) -> Double.NaN);
     }
 
     /** Prometheus has a label {@code job} of its own and renames a scraped one; {@code task} keeps its name. */

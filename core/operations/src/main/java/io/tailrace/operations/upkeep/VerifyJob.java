@@ -1,6 +1,7 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -12,6 +13,7 @@ import io.tailrace.operations.verify.Verifier;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.verify.VerifyRecords.Alarm;
 import io.tailrace.operations.verify.VerifyRecords.Cursor;
+import io.tailrace.operations.verify.VerifyRecords.Pass;
 import io.tailrace.operations.verify.VerifyRecords.State;
 import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.operations.verify.VerifyRequest;
@@ -32,8 +34,11 @@ import org.slf4j.LoggerFactory;
  * Verifies the rows of one source since the previous pass, while this instance runs upkeep. The cursor and the wrong
  * rows are stored in the operations topic, so that a restart neither skips rows nor ends the alert.
  *
+ * <p>Under load a pass takes only the newest rows. But rows are likeliest to be lost in an outage, so its time is kept
+ * as a backlog until one pass has covered all of it.
+ *
  * <p>It has a thread of its own, because a pass may wait for the engine and must not delay the search for overdue rows.
- * Other threads may only reload the routes and read the schedule.
+ * Other threads may only use the routes and the schedule.
  */
 final class VerifyJob {
 
@@ -42,7 +47,7 @@ final class VerifyJob {
     /** A row whose transaction was open during a pass is seen by the next, if it commits within this time. */
     private static final Duration OVERLAP = Duration.ofMinutes(1);
 
-    /** Bounds the table rows of a pass while the engine is down, when no raw records limit it. */
+    /** A row that stays unread keeps the window open for no longer than this. */
     private static final Duration MAX_WINDOW = Duration.ofHours(1);
 
     /** Soon after a start, so that a stored alarm is reported again. */
@@ -52,6 +57,15 @@ final class VerifyJob {
     private static final Duration MAX_LATENESS = Duration.ofMinutes(10);
 
     private static final long SCAN_BYTES = 32L << 20;
+
+    /** A round over an outage takes at least so many records, which fill about 180 MB of temporary files. */
+    private static final long ROUND_RECORDS = 500_000;
+
+    /** Each round reads the whole outage again, so a longer one is left to an operator, who has a disk for it. */
+    private static final List<Integer> ROUNDS = List.of(1, 2, 4, 8);
+
+    /** Passes that fail to settle an outage take about a tenth of the time at most. */
+    private static final int REST_FACTOR = 10;
 
     /** Conditions that are logged when they begin. */
     private enum Condition {
@@ -68,6 +82,9 @@ final class VerifyJob {
     private final VerifyRecords records;
     private final Set<Condition> conditions = EnumSet.noneOf(Condition.class);
     private volatile RoutesConfig routes;
+    private Deadline nextOutagePass = Deadline.after(Duration.ZERO);
+    private Instant tooLongSince = Instant.MIN;
+    private Duration lastPassTime = Duration.ZERO;
 
     VerifyJob(TailraceConfig config, RoutesConfig routes, UpkeepMetrics metrics, InstantSource clock) {
         this.config = config;
@@ -80,6 +97,10 @@ final class VerifyJob {
 
     void reload(RoutesConfig changed) {
         routes = changed;
+    }
+
+    RoutesConfig routes() {
+        return routes;
     }
 
     boolean isEnabled() {
@@ -121,14 +142,73 @@ final class VerifyJob {
         Instant start = clock.instant();
         Cursor cursor =
                 state.cursor().orElse(new Cursor(start.minus(config.verify().every()), false));
-        Instant since = chooseStart(verifier, cursor.time());
-        Optional<TimeWindow> backlog = extend(state.backlog(), cursor, since);
-        VerifyReport report = verifier.run(new VerifyRequest(
-                new TimeWindow(since, Instant.MAX), routes, Set.of(), VerifyRequest.DEFAULT_PATIENCE, SCAN_BYTES));
-        Optional<Alarm> alarm = state.alarm();
+        // Another host's clock may have put the cursor ahead.
+        Instant wanted =
+                Collections.min(List.of(cursor.time(), start.minus(OVERLAP))).truncatedTo(ChronoUnit.SECONDS);
+        Instant bounded = verifier.shorten(
+                Collections.max(List.of(wanted, start.minus(MAX_WINDOW))),
+                config.verify().maxRecords());
+        long epochs = LeaderEpochs.sum(config);
+        boolean hasNewLeaders =
+                epochs != state.lastPass().map(Pass::leaderEpochs).orElse(0L);
+        Optional<TimeWindow> backlog = state.backlog();
+        if (hasNewLeaders) {
+            backlog = extend(backlog, wanted.minus(OVERLAP), start);
+        } else if (followsOutage(cursor) && bounded.isAfter(cursor.time())) {
+            backlog = extend(backlog, cursor.time(), bounded);
+        }
+        boolean isOver = epochs != LeaderEpochs.LEADERLESS && (hasNewLeaders || !cursor.isHeld());
+        Optional<VerifyRequest> whole = backlog.filter(any -> isOver)
+                .flatMap(outage -> requestForOutage(verifier, Collections.min(List.of(outage.since(), wanted))));
+        VerifyReport report = verifier.run(whole.orElseGet(() -> request(bounded, 1)));
+        lastPassTime = Duration.ofNanos(System.nanoTime() - startNanos);
+        if (whole.isPresent()) {
+            backlog = backlog.filter(outage -> report.hasPassingGap() || !report.hasSettled(outage));
+            nextOutagePass = Deadline.after(lastPassTime.multipliedBy(backlog.isPresent() ? REST_FACTOR : 0));
+        }
+        Instant since = report.window().since();
+        Optional<Alarm> alarm = raise(state.alarm(), report);
+        Pass pass = new Pass(recordShare(wanted, since, start), epochs);
+        records.write(new State(Optional.of(nextCursor(since, start, report)), alarm, backlog, Optional.of(pass)));
+        metrics.recordVerification(report, lastPassTime, backlog.isPresent());
+        logGaps(report, backlog);
+    }
+
+    private VerifyRequest request(Instant since, int rounds) {
+        return new VerifyRequest(
+                new TimeWindow(since, Instant.MAX),
+                routes,
+                Set.of(),
+                VerifyRequest.DEFAULT_PATIENCE,
+                SCAN_BYTES,
+                Verifier.shortMargin(Duration.between(since, clock.instant())),
+                rounds);
+    }
+
+    /** One window, because a double can have one copy before the outage and the other after it. Empty if it costs too much. */
+    private Optional<VerifyRequest> requestForOutage(Verifier verifier, Instant since) {
+        long perRound = Math.max(ROUND_RECORDS, config.verify().maxRecords());
+        if (!nextOutagePass.isExpired() || since.equals(tooLongSince)) {
+            return Optional.empty();
+        }
+        for (int rounds : ROUNDS) {
+            if (verifier.shorten(since, rounds * perRound).equals(since)) {
+                LOG.info(
+                        "Verifying all rows since {}, after an outage or a change of Kafka's leaders: source={}",
+                        since,
+                        source);
+                return Optional.of(request(since, rounds));
+            }
+        }
+        tooLongSince = since;
+        return Optional.empty();
+    }
+
+    private Optional<Alarm> raise(Optional<Alarm> stored, VerifyReport report) {
+        Optional<Alarm> alarm = stored;
         if (!report.findings().isEmpty()) {
             Alarm found = new Alarm(
-                    since,
+                    report.window().since(),
                     clock.instant(),
                     report.count(Verdict.MISSING),
                     report.count(Verdict.DOUBLED),
@@ -141,9 +221,7 @@ final class VerifyJob {
                     report.summary());
         }
         metrics.recordAlarm(alarm);
-        records.write(new State(Optional.of(nextCursor(since, start, report)), alarm, backlog));
-        metrics.recordVerification(report, Duration.ofNanos(System.nanoTime() - startNanos), backlog.isPresent());
-        logGaps(report);
+        return alarm;
     }
 
     /** Rows that a part has yet to read, or that a gap hid, stay in the window. */
@@ -159,48 +237,44 @@ final class VerifyJob {
                 report.settledUntil().isBefore(start.minus(fresh)));
     }
 
-    /**
-     * Adds the rows that this pass leaves out, if an outage is the cause. Parts are likeliest to lose rows while they
-     * catch up, and no later pass would see that. The sampling of a busy, healthy system is no backlog.
-     */
-    private Optional<TimeWindow> extend(Optional<TimeWindow> stored, Cursor cursor, Instant since) {
-        Instant planned = cursor.time().plus(OVERLAP).plus(config.verify().every());
-        boolean followsOutage = cursor.isHeld() || clock.instant().isAfter(planned.plus(MAX_LATENESS));
-        Optional<TimeWindow> backlog = stored;
-        if (followsOutage && since.isAfter(cursor.time())) {
-            TimeWindow earlier = stored.orElse(new TimeWindow(cursor.time(), since));
-            backlog = Optional.of(new TimeWindow(earlier.since(), Collections.max(List.of(earlier.until(), since))));
+    /** The sampling of a busy, healthy system is no outage. */
+    private boolean followsOutage(Cursor cursor) {
+        Instant planned = cursor.time()
+                .plus(OVERLAP)
+                .plus(lastPassTime)
+                .plus(config.verify().every());
+        return cursor.isHeld() || clock.instant().isAfter(planned.plus(MAX_LATENESS));
+    }
+
+    private static Optional<TimeWindow> extend(Optional<TimeWindow> stored, Instant since, Instant until) {
+        TimeWindow earlier = stored.orElse(new TimeWindow(since, until));
+        return Optional.of(new TimeWindow(
+                Collections.min(List.of(earlier.since(), since)), Collections.max(List.of(earlier.until(), until))));
+    }
+
+    /** Returns the percentage of the wanted time that the pass has covered. */
+    private int recordShare(Instant wanted, Instant since, Instant start) {
+        long all = Duration.between(wanted, start).toMillis();
+        long leftOut = Math.min(all, Math.max(0, Duration.between(wanted, since).toMillis()));
+        int percent = (int) (100 * (all - leftOut) / all);
+        metrics.recordUnverified(Duration.ofMillis(leftOut));
+        if (begins(Condition.SAMPLING, leftOut > 0)) {
+            LOG.info(
+                    "Verification covers {} % of its time, because the rows exceed verify.max-records or are over an"
+                            + " hour old; tailrace verify --since {} covers all: source={}",
+                    percent, wanted, source);
         }
+        return percent;
+    }
+
+    private void logGaps(VerifyReport report, Optional<TimeWindow> backlog) {
         if (begins(Condition.BACKLOG, backlog.isPresent())) {
             LOG.warn(
-                    "Verification has left out rows, because a part was down or far behind. Once all have caught up,"
-                            + " run tailrace verify --since {}: source={}",
+                    "Verification has yet to cover an outage. It does so once all parts have caught up, unless the rows"
+                            + " are too many. Then run tailrace verify --since {}: source={}",
                     backlog.orElseThrow().since(),
                     source);
         }
-        return backlog;
-    }
-
-    /** Returns the cursor, or a later time if the rows since then are too many. */
-    private Instant chooseStart(Verifier verifier, Instant cursor) {
-        Instant now = clock.instant();
-        // Another host's clock may have put the cursor ahead.
-        Instant wanted = Collections.min(List.of(cursor, now.minus(OVERLAP))).truncatedTo(ChronoUnit.SECONDS);
-        Instant since = verifier.shorten(
-                Collections.max(List.of(wanted, now.minus(MAX_WINDOW))),
-                config.verify().maxRecords());
-        metrics.recordUnverified(Duration.between(wanted, since));
-        if (begins(Condition.SAMPLING, since.isAfter(wanted))) {
-            LOG.info(
-                    "Verification leaves out rows, because they exceed verify.max-records or are over an hour old;"
-                            + " tailrace verify --since {} covers them: source={}",
-                    wanted,
-                    source);
-        }
-        return since;
-    }
-
-    private void logGaps(VerifyReport report) {
         if (begins(Condition.FAILING, report.hasPassingGap())) {
             LOG.info(
                     "Verification could not judge all rows, and will look at them again: source={} {}",

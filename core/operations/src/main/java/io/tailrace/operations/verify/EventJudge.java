@@ -193,7 +193,7 @@ final class EventJudge {
                 .orElseGet(() -> Outcome.wrong(Finding.of(CHANNEL, raw, Fault.NOT_DELIVERED, evidence, 0), 0));
     }
 
-    /** Only the second look reads the topics of earlier routes. */
+    /** Only later looks read the topics of earlier routes. */
     private Optional<Gap> formerRouteGap(Fact raw) {
         boolean mayLeaveNoTrace = !destinations.isAudited(raw)
                 || destinations.of(raw).stream()

@@ -11,7 +11,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what has become of a command, or of an event in one subscription. Does no I/O.
+ * Decides what has become of a command, or of an event in one subscription.
  *
  * <p>The table is the authority, and its claim lets a row take effect once, so these rows are never doubled. Kafka only
  * matters for an unfinished row: something there must be able to bring it to an executor.
@@ -20,14 +20,16 @@ final class HandlerJudge {
 
     private final Look look;
     private final TopicEvidence topics;
+    private final RemovedCopies removed;
     private final String rawCommands;
 
     /** Present if the engine has not passed the rows. */
     private final Optional<Gap> engineGap;
 
-    HandlerJudge(Look look, TopicEvidence topics, String rawCommands, Optional<Gap> engineGap) {
+    HandlerJudge(Look look, TopicEvidence topics, RemovedCopies removed, String rawCommands, Optional<Gap> engineGap) {
         this.look = look;
         this.topics = topics;
+        this.removed = removed;
         this.rawCommands = rawCommands;
         this.engineGap = engineGap;
     }
@@ -40,7 +42,10 @@ final class HandlerJudge {
                 .filter(fact -> subscription == null
                         ? fact.channel().equals(channel) && (fact.kind() == Kind.ROW || fact.isRaw())
                         : fact.isCopy() && subscription.takes(fact))
-                .findFirst();
+                .findFirst()
+                .or(() -> subscription == null
+                        ? Optional.empty()
+                        : removed.find(facts).filter(fact -> look.contains(fact.time()) && subscription.takes(fact)));
     }
 
     /** @param row read after the topics; null if the table has none */
@@ -54,7 +59,7 @@ final class HandlerJudge {
                     : judgeWithoutRow(channel, subject, facts, subscription);
         }
         Optional<Fact> unread = Fact.first(own, Kind.UNREAD)
-                .or(() -> subscription == null ? Optional.empty() : unreadCopy(channel, facts));
+                .or(() -> subscription == null ? Optional.empty() : unreadCopy(channel, subject, facts));
         return switch (row.status()) {
             case "COMPLETED" -> Outcome.of(channel, Verdict.DELIVERED);
             case "CANCELLED" -> Outcome.of(channel, Verdict.DISCARDED);
@@ -108,10 +113,12 @@ final class HandlerJudge {
         if (gap.isPresent()) {
             return Outcome.unknown(channel, gap.get(), subject.time());
         }
-        Optional<Fact> unread = unreadCopy(channel, facts);
+        Optional<Fact> unread = unreadCopy(channel, subject, facts);
         Optional<Fact> passed = facts.stream()
                 .filter(fact -> fact.isCopy() && offset(channel, fact) != null)
-                .findFirst();
+                .findFirst()
+                .or(() -> Optional.of(subject)
+                        .filter(any -> !subject.isCopy() && subscription.hasBegunToRead(subject.topic())));
         // That can last for good, so such a row must not keep upkeep's window open.
         if (passed.isEmpty() && !subscription.hasBegunToRead(subject.topic())) {
             return Outcome.waiting(channel, "until the subscription begins to read " + subject.topic());
@@ -119,7 +126,11 @@ final class HandlerJudge {
         if (unread.isPresent() || passed.isEmpty()) {
             return Outcome.unread(channel, unread.orElse(subject), subject.time());
         }
-        return switch (subscription.dutyFor(passed.get())) {
+        // Even a subscription that starts at the earliest event owes none that had expired by then.
+        boolean hadExpired = !subject.isCopy()
+                && !topics.coverageOf(subject.topic()).isCompacted()
+                && subscription.isYoungerThan(subject.time());
+        return switch (hadExpired ? SubscriptionHistory.Duty.PREDATES : subscription.dutyFor(passed.get())) {
             case PREDATES ->
                 Outcome.noted(channel, null, "older than the subscription or its pattern, and so not counted");
             case DEFERRED ->
@@ -148,15 +159,21 @@ final class HandlerJudge {
                                 channel,
                                 passed.get(),
                                 Fault.SKIPPED,
-                                "the subscription has passed %s, but has no inbox row"
-                                        .formatted(passed.get().location()),
+                                subject.isCopy()
+                                        ? "the subscription has passed %s, but has no inbox row"
+                                                .formatted(passed.get().location())
+                                        : "has no inbox row, and compaction or retention has removed it from "
+                                                + subject.topic(),
                                 0),
                         0);
         };
     }
 
     /** A group without an offset for a partition has not begun to read it, or reads the event in another topic. */
-    private Optional<Fact> unreadCopy(String channel, List<Fact> facts) {
+    private Optional<Fact> unreadCopy(String channel, Fact subject, List<Fact> facts) {
+        if (!subject.isCopy()) {
+            return Optional.of(subject).filter(any -> !removed.isPassed(channel, subject));
+        }
         return facts.stream()
                 .filter(Fact::isCopy)
                 .filter(copy -> copy.offset() >= Objects.requireNonNullElse(offset(channel, copy), Long.MAX_VALUE))

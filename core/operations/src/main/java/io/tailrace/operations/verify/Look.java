@@ -8,36 +8,63 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 
 /**
  * One reading of tables and topics: which rows it concerns, and the facts that it has gathered. The first look takes
- * all rows of the window. The second takes only those that seemed wrong. Times are epoch milliseconds. Single use.
+ * all rows of the window. Later ones take only those that seemed wrong. Times are epoch milliseconds. Single use.
  */
 final class Look implements AutoCloseable {
 
-    /** Records carry the times of several hosts, so reading begins this much before the window. */
-    private static final Duration FIRST_MARGIN = Duration.ofMinutes(1);
+    /** A larger difference between the clocks than the first margin only costs another look, up to this much. */
+    static final Duration LAST_MARGIN = Duration.ofMinutes(15);
 
-    /** A larger difference between the clocks only costs a second look, up to this much. */
-    private static final Duration SECOND_MARGIN = Duration.ofMinutes(15);
+    private enum Stage {
+        FIRST,
+        NARROW,
+        LAST
+    }
 
     /** The names of a window are few, unless a fault makes them up. */
     private static final int MAX_CACHED_NAMES = 4_096;
 
     private final long since;
     private final long until;
-    private final @Nullable Set<UUID> suspects;
+    private final Stage stage;
+    private final Duration margin;
+    private final Predicate<UUID> ids;
     private final boolean hasInboxSuspects;
     private final Ledger ledger = Ledger.byId(Ledger.MEMORY_BYTES);
     private final Map<String, Integer> suffixVersions = new HashMap<>();
 
-    /** @param suspects null for the first look */
-    Look(long since, long until, @Nullable Set<UUID> suspects, boolean hasInboxSuspects) {
-        this.hasInboxSuspects = hasInboxSuspects;
+    private Look(Stage stage, long since, long until, Duration margin, Predicate<UUID> ids, boolean hasInboxSuspects) {
+        this.stage = stage;
         this.since = since;
         this.until = until;
-        this.suspects = suspects;
+        this.margin = margin;
+        this.ids = ids;
+        this.hasInboxSuspects = hasInboxSuspects;
+    }
+
+    /** Takes the ids of one of the request's rounds. */
+    static Look first(long since, long until, VerifyRequest request, int round) {
+        // The upper bits of a product are independent of those by which the ledger spreads the ids.
+        return new Look(
+                Stage.FIRST,
+                since,
+                until,
+                request.margin(),
+                id -> ((id.hashCode() * 0x85EBCA6B) >>> 16) % request.rounds() == round,
+                false);
+    }
+
+    /** Reads no further back than the first look. It can clear a suspect, but not report one. */
+    static Look narrow(long since, long until, VerifyRequest request, Set<UUID> suspects) {
+        return new Look(Stage.NARROW, since, until, request.margin(), suspects::contains, false);
+    }
+
+    static Look last(long since, long until, Set<UUID> suspects, boolean hasInboxSuspects) {
+        return new Look(Stage.LAST, since, until, LAST_MARGIN, suspects::contains, hasInboxSuspects);
     }
 
     long since() {
@@ -49,11 +76,15 @@ final class Look implements AutoCloseable {
     }
 
     boolean isFirst() {
-        return suspects == null;
+        return stage == Stage.FIRST;
+    }
+
+    boolean isLast() {
+        return stage == Stage.LAST;
     }
 
     long readFrom() {
-        return since - (isFirst() ? FIRST_MARGIN : SECOND_MARGIN).toMillis();
+        return since - margin.toMillis();
     }
 
     /** A later copy of an event brings its inbox row into the window, which may have waited or been dead for long. */
@@ -66,10 +97,10 @@ final class Look implements AutoCloseable {
     }
 
     boolean includes(UUID id) {
-        return suspects == null || suspects.contains(id);
+        return ids.test(id);
     }
 
-    /** Only the second look prints rows. In the first, their keys would fill the memory. */
+    /** Only the last look prints rows. In the first, their keys would fill the memory. */
     String printable(String key) {
         return isFirst() ? "" : key;
     }

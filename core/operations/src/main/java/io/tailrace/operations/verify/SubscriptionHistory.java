@@ -126,6 +126,11 @@ final class SubscriptionHistory {
         return begunByTopic.containsKey(topic);
     }
 
+    /** Whether the subscription's first start came after this time. */
+    boolean isYoungerThan(long time) {
+        return begunByTopic.getOrDefault(redeliveryTopic, Long.MAX_VALUE) > time;
+    }
+
     boolean takes(Fact event) {
         return matches(subscription.events(), event);
     }

@@ -1,6 +1,5 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
@@ -23,8 +22,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -46,7 +43,11 @@ final class Tables {
     private static final long FIRST_ID_MILLIS =
             Instant.parse("2020-01-01T00:00:00Z").toEpochMilli();
 
-    private static final Duration SLOT_POLL_INTERVAL = Duration.ofMillis(100);
+    /** The command table of an older installation has only a hash index, until {@code db migrate --lean-tables}. */
+    private static final String HAS_ORDERED_INDEX = """
+            SELECT FROM pg_index i JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
+             WHERE i.indrelid = ?::regclass AND a.attname = 'id' AND i.indisvalid AND i.indpred IS NULL
+               AND pg_index_column_has_property(i.indexrelid, 1, 'orderable')""";
 
     /** Statistics lag behind a burst of rows, and the planner would then read a whole table for a list of ids. */
     private static final String SETTINGS = """
@@ -127,13 +128,17 @@ final class Tables {
     }
 
     /**
-     * Adds the events that were inserted in the window. Time-ordered ids are found by their index.
+     * Adds the events or commands that were inserted in the window. Time-ordered ids are found by their index.
      *
-     * @return false if the outbox has other ids, and is too large to be searched for them
+     * @return false if no index finds some rows, and the table is too large to be searched for them
      */
-    boolean readEvents(Look look, long now, long scanBytes, Consumer<Fact> reader) throws SQLException {
-        String select = selectEvents();
-        UUID first = idAt(look.since() - ID_MARGIN_MILLIS);
+    boolean readInserted(String channel, Look look, long now, long scanBytes, Consumer<Fact> reader)
+            throws SQLException {
+        boolean isOutbox = channel.equals(Topics.EVENTS);
+        String table = isOutbox ? outbox : commands;
+        String select = isOutbox ? selectEvents() : selectCommands();
+        Sql.RowMapper<Fact> mapper = row -> toFact(row, channel, look);
+        UUID first = idAt(look.readFrom());
         UUID last = idAt(Math.min(look.until(), now) + ID_MARGIN_MILLIS);
         // A row of release 0.1.0 can be dated in the future.
         Consumer<Fact> inWindow = row -> {
@@ -141,65 +146,74 @@ final class Tables {
                 reader.accept(row);
             }
         };
+        String recent = select + (isOutbox ? inserted() : "r.created_at") + " >= to_timestamp(?)";
+        double since = look.since() / 1000.0;
+        if (!isOrdered(table)) {
+            return scan(
+                    table,
+                    scanBytes,
+                    range -> query(recent + range, mapper, since).forEach(inWindow));
+        }
         String page =
                 select + "r.id > ? AND r.id <= ? ORDER BY r.id FETCH FIRST " + ROWS_PER_STATEMENT + " ROWS WITH TIES";
         List<Fact> rows;
         UUID after = first;
         do {
-            rows = query(page, row -> toFact(row, Topics.EVENTS, look), after, last);
+            rows = query(page, mapper, after, last);
             rows.forEach(inWindow);
             if (!rows.isEmpty()) {
                 Fact newest = rows.get(rows.size() - 1);
                 after = newest.id();
-                progress.tick(() -> "%s: up to %s".formatted(outbox, Instant.ofEpochMilli(newest.time())));
+                progress.tick(() -> "%s: up to %s".formatted(table, Instant.ofEpochMilli(newest.time())));
             }
         } while (rows.size() >= ROWS_PER_STATEMENT);
 
-        boolean hasOtherIds = query(
-                        "SELECT min_id < ? OR max_id > ? FROM (SELECT id FROM %1$s ORDER BY id LIMIT 1) a (min_id), (SELECT id FROM %1$s ORDER BY id DESC LIMIT 1) b (max_id)"
-                                .formatted(outbox),
-                        row -> row.getBoolean(1),
-                        idAt(FIRST_ID_MILLIS),
-                        idAt(now + ID_MARGIN_MILLIS))
-                .contains(true);
-        if (!hasOtherIds && scanBytes != Long.MAX_VALUE && size(outbox).bytes() > SMALL_BYTES) {
+        boolean hasOtherIds = hasOtherIds(table, now);
+        if (!hasOtherIds && scanBytes != Long.MAX_VALUE && size(table).bytes() > (isOutbox ? SMALL_BYTES : scanBytes)) {
             return true;
         }
-        String others = select + "(r.id <= ? OR r.id > ?) AND " + inserted() + " >= to_timestamp(?)";
+        String others = recent + " AND (r.id <= ? OR r.id > ?)";
         return scan(
-                outbox,
-                scanBytes,
-                range -> query(
-                                others + range,
-                                row -> toFact(row, Topics.EVENTS, look),
-                                first,
-                                last,
-                                look.since() / 1000.0)
-                        .forEach(inWindow));
+                        table,
+                        scanBytes,
+                        range -> query(others + range, mapper, since, first, last)
+                                .forEach(inWindow))
+                || !hasOtherIds;
     }
 
-    /**
-     * Adds the commands that were inserted in the window. No index finds them by time.
-     *
-     * @return false if the table is too large, so that only its last pages were searched
-     */
-    boolean readCommands(Look look, long scanBytes) throws SQLException {
-        String select = selectCommands() + "r.created_at >= to_timestamp(?)";
-        return scan(
-                commands,
-                scanBytes,
-                range ->
-                        query(select + range, row -> toFact(row, Topics.COMMANDS, look), look.since() / 1000.0).stream()
-                                .filter(row -> look.contains(row.time()))
-                                .forEach(look::add));
+    private boolean isOrdered(String table) throws SQLException {
+        return table.equals(outbox)
+                || !query(HAS_ORDERED_INDEX, row -> true, table).isEmpty();
+    }
+
+    private boolean hasOtherIds(String table, long now) throws SQLException {
+        String sql =
+                "SELECT min_id < ? OR max_id > ? FROM (SELECT id FROM %1$s ORDER BY id LIMIT 1) a (min_id), (SELECT id FROM %1$s ORDER BY id DESC LIMIT 1) b (max_id)"
+                        .formatted(table);
+        return query(sql, row -> row.getBoolean(1), idAt(FIRST_ID_MILLIS), idAt(now + ID_MARGIN_MILLIS))
+                .contains(true);
+    }
+
+    /** Returns the earliest time, from the given one, since which the index of neither table has more rows than this. */
+    long startOfNewest(long rows, long from, long now) throws SQLException {
+        long start = from;
+        for (String table : List.of(outbox, commands)) {
+            if (isOrdered(table)) {
+                String sql =
+                        "SELECT id FROM %s WHERE id > ? AND id < ? ORDER BY id DESC OFFSET ? LIMIT 1".formatted(table);
+                for (UUID id : query(sql, row -> row.getObject(1, UUID.class), idAt(start), idAt(now + 1), rows)) {
+                    start = (id.getMostSignificantBits() >>> 16) + 1;
+                }
+            }
+        }
+        return start;
     }
 
     /** Reads all events and commands with these ids, of any age. */
-    void readById(Look look, Collection<UUID> ids, Consumer<Fact> reader) throws SQLException {
-        queryByIds(selectEvents() + "r.id = ANY (?)", row -> toFact(row, Topics.EVENTS, look), ids)
-                .forEach(reader);
-        queryByIds(selectCommands() + "r.id = ANY (?)", row -> toFact(row, Topics.COMMANDS, look), ids)
-                .forEach(reader);
+    List<Fact> readById(Look look, Collection<UUID> ids) throws SQLException {
+        List<Fact> rows = queryByIds(selectEvents() + "r.id = ANY (?)", row -> toFact(row, Topics.EVENTS, look), ids);
+        rows.addAll(queryByIds(selectCommands() + "r.id = ANY (?)", row -> toFact(row, Topics.COMMANDS, look), ids));
+        return rows;
     }
 
     /** @param channel commands or a subscription */
@@ -247,47 +261,8 @@ final class Tables {
         }
     }
 
-    private record Slot(boolean hasPassed, boolean isActive) {}
-
-    /**
-     * Waits until the engine's slot confirms all that is committed now. Returns false after the timeout, without a slot,
-     * or if no engine streams and none can start.
-     */
-    boolean awaitEngine(Duration timeout, BooleanSupplier isRefused) throws SQLException {
-        String lsn = query("SELECT pg_current_wal_insert_lsn()::text", row -> row.getString(1))
-                .get(0);
-        Deadline deadline = Deadline.after(timeout);
-        while (true) {
-            Optional<Slot> slot = query(
-                            "SELECT confirmed_flush_lsn >= ?::pg_lsn, active FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
-                            row -> new Slot(row.getBoolean(1), row.getBoolean(2)),
-                            lsn,
-                            config.slot())
-                    .stream()
-                    .findFirst();
-            if (slot.filter(Slot::hasPassed).isPresent()) {
-                return true;
-            }
-            Duration left = deadline.remaining();
-            boolean isStopped = slot.filter(Slot::isActive).isEmpty() && isRefused.getAsBoolean();
-            if (isStopped || slot.isEmpty() || left.isZero()) {
-                return false;
-            }
-            progress.tick(() ->
-                    "waiting for the engine to read up to %s, at most %s s more".formatted(lsn, left.toSeconds()));
-            LockSupport.parkNanos(SLOT_POLL_INTERVAL.toNanos());
-        }
-    }
-
-    /** A recovery moves the slot before it publishes the rows. Only a running engine confirms a second, later position. */
-    boolean awaitEngineTwice(Duration patience, BooleanSupplier isRefused) throws SQLException {
-        Duration timeout = StandbyNames.slotTimeout(connection, config, patience);
-        if (!awaitEngine(timeout, isRefused)) {
-            return false;
-        }
-        // This writes a commit record.
-        query("SELECT pg_current_xact_id()::text", row -> row.getString(1));
-        return awaitEngine(timeout, isRefused);
+    Duration slotTimeout(Duration patience) throws SQLException {
+        return StandbyNames.slotTimeout(connection, config, patience);
     }
 
     private record Size(long pages, long largestPartition, long pageBytes) {
@@ -386,7 +361,7 @@ final class Tables {
         return rows;
     }
 
-    private <T> List<T> query(String sql, Sql.RowMapper<T> mapper, Object... parameters) throws SQLException {
+    <T> List<T> query(String sql, Sql.RowMapper<T> mapper, Object... parameters) throws SQLException {
         Sql.run(connection, SETTINGS);
         List<T> rows = Sql.list(connection, sql, mapper, parameters);
         connection.commit();

@@ -12,6 +12,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,8 +20,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Adds up the outcomes of both looks. An id that seems wrong in the first look is set aside. It becomes a finding only
- * if the second look sees the same fault, and its table row has not changed. Not thread-safe.
+ * Adds up the outcomes of all looks. An id that seems wrong in the first look is set aside. It becomes a finding only
+ * if the last look sees the same fault, and its table row has not changed. Not thread-safe.
  */
 final class Tally {
 
@@ -42,7 +43,7 @@ final class Tally {
 
     private final Map<String, Map<Verdict, Long>> counts = new LinkedHashMap<>();
     private final Map<Note, Long> notes = new LinkedHashMap<>();
-    private final List<String> remarks = new ArrayList<>();
+    private final Set<String> remarks = new LinkedHashSet<>();
     private final Map<Gap, Long> gaps = new LinkedHashMap<>();
     private final Set<UUID> suspects = new HashSet<>();
     private final Set<Suspicion> suspicions = new HashSet<>();
@@ -73,6 +74,7 @@ final class Tally {
     /** Whether a suspect is an event of a subscription. */
     boolean hasInboxSuspects() {
         return suspicions.stream()
+                .filter(each -> suspects.contains(each.id()))
                 .anyMatch(each ->
                         !each.channel().equals(Topics.EVENTS) && !each.channel().equals(Topics.COMMANDS));
     }
@@ -82,16 +84,23 @@ final class Tally {
         List<Outcome> open = outcomes.stream()
                 .map(outcome -> unlessAccepted(outcome, accepted))
                 .toList();
-        if (!look.isFirst()) {
-            open.forEach(outcome -> count(unlessChanged(outcome)));
+        if (look.isLast()) {
+            countAll(open.stream().map(this::unlessChanged).toList());
+        } else if (!look.isFirst()) {
+            if (open.stream().allMatch(each -> each.finding() == null && each.verdict() != Verdict.UNKNOWN)) {
+                suspects.remove(id);
+                countAll(open);
+            }
         } else if (open.stream().allMatch(outcome -> outcome.finding() == null)) {
-            open.forEach(this::count);
+            countAll(open);
         } else if (suspects.size() < MAX_SUSPECTS) {
             suspects.add(id);
             open.forEach(this::suspect);
         } else {
-            open.forEach(each ->
-                    count(each.finding() == null ? each : Outcome.unknown(each.channel(), TOO_MANY, look.since())));
+            countAll(open.stream()
+                    .map(each ->
+                            each.finding() == null ? each : Outcome.unknown(each.channel(), TOO_MANY, look.since()))
+                    .toList());
         }
     }
 
@@ -138,6 +147,22 @@ final class Tally {
                         null,
                         0,
                         finding.since().toEpochMilli());
+    }
+
+    /** A subscription's rows are met through their events, so an unjudged event may hide one that has no outcome. */
+    private void countAll(List<Outcome> ofOneId) {
+        for (Outcome outcome : ofOneId) {
+            count(outcome);
+            if (outcome.channel().equals(Topics.EVENTS)
+                    && outcome.unjudgedSince() != Long.MAX_VALUE
+                    && !EventJudge.MOVED.equals(outcome.gap())) {
+                counts.keySet().stream()
+                        .filter(channel -> !channel.equals(Topics.COMMANDS)
+                                && ofOneId.stream()
+                                        .noneMatch(each -> each.channel().equals(channel)))
+                        .forEach(channel -> unjudgedSince.merge(channel, outcome.unjudgedSince(), Math::min));
+            }
+        }
     }
 
     private void count(Outcome outcome) {
@@ -191,10 +216,7 @@ final class Tally {
         findings.sort(Comparator.comparing(Finding::since).thenComparing(Finding::id));
         Map<String, Instant> judgedUntil = new HashMap<>();
         for (String channel : counts.keySet()) {
-            // A subscription's rows are met only through the records of their events.
-            long events = channel.equals(Topics.COMMANDS) ? end : unjudgedSince.getOrDefault(Topics.EVENTS, end);
-            long own = unjudgedSince.getOrDefault(channel, end);
-            judgedUntil.put(channel, Instant.ofEpochMilli(Math.min(end, Math.min(events, own))));
+            judgedUntil.put(channel, Instant.ofEpochMilli(Math.min(end, unjudgedSince.getOrDefault(channel, end))));
         }
         return new VerifyReport(
                 source,

@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -86,12 +88,21 @@ public final class Verifier {
         long records = 0;
         long end = Math.min(now, until);
         try (WindowReader reader = new WindowReader(config.kafka(), request.patience(), clock, progress)) {
-            try (Look first = new Look(since, until, null, false)) {
-                lookAtAll(first, request, reader, tally);
+            for (int round = 0; round < request.rounds(); round++) {
+                try (Look first = Look.first(since, until, request, round)) {
+                    lookAtAll(first, request, reader, tally);
+                }
+            }
+            Optional<Gap> engineGap = tally.needsEngine() ? awaitEngine(request) : Optional.empty();
+            // Most suspects only waited for the engine, and the last look reads many times as much as a short window.
+            if (tally.needsEngine() && now - since < Look.LAST_MARGIN.toMillis()) {
+                try (Look narrow = Look.narrow(since, until, request, tally.suspects())) {
+                    lookAgain(narrow, request, reader, engineGap, tally);
+                }
             }
             if (!tally.suspects().isEmpty()) {
-                try (Look second = new Look(since, until, tally.suspects(), tally.hasInboxSuspects())) {
-                    lookAgain(second, request, reader, tally);
+                try (Look last = Look.last(since, until, tally.suspects(), tally.hasInboxSuspects())) {
+                    lookAgain(last, request, reader, engineGap, tally);
                 }
             }
             records = reader.recordsRead();
@@ -104,18 +115,29 @@ public final class Verifier {
         return tally.report(config.source().name(), request.window(), since, end, records);
     }
 
-    /** Returns the start of the longest window, within the given one, in which no stage has more records than this. */
+    /** The margin for a window that {@link #shorten} has chosen. Under load, a whole minute would exceed any bound. */
+    public static Duration shortMargin(Duration window) {
+        return Collections.min(List.of(window.dividedBy(10), VerifyRequest.DEFAULT_MARGIN));
+    }
+
+    /**
+     * Returns the start of the longest window, within the given one, in which no table and no stage of topics has more
+     * records than this, including its {@link #shortMargin}.
+     */
     public Instant shorten(Instant since, long maxRecords) {
         try (WindowReader reader = new WindowReader(config.kafka(), Duration.ZERO, clock, progress)) {
             long now = clock.millis();
-            long length = now - since.toEpochMilli();
-            if (fits(reader, now - length, maxRecords)) {
-                return since;
-            }
-            do {
+            LongUnaryOperator readFrom =
+                    span -> now - span - shortMargin(Duration.ofMillis(span)).toMillis();
+            long whole = now - since.toEpochMilli();
+            long rowsFrom = withTables(tables -> tables.startOfNewest(maxRecords, readFrom.applyAsLong(whole), now));
+            long length = whole;
+            while (length > 0
+                    && (readFrom.applyAsLong(length) < rowsFrom
+                            || !fits(reader, readFrom.applyAsLong(length), maxRecords))) {
                 length = length * 3 / 4;
-            } while (length > 0 && !fits(reader, now - length, maxRecords));
-            return Instant.ofEpochMilli(now - length);
+            }
+            return length == whole ? since : Instant.ofEpochMilli(now - length);
         }
     }
 
@@ -133,17 +155,18 @@ public final class Verifier {
         Destinations destinations = new Destinations(config, request);
         progress.stage("reading the tables of " + config.source().name());
         withTables(tables -> {
-            if (!tables.readEvents(look, clock.millis(), request.scanBytes(), row -> addRow(row, look, destinations))) {
+            if (!tables.readInserted(
+                    Topics.EVENTS, look, clock.millis(), request.scanBytes(), row -> addRow(row, look, destinations))) {
                 tally.add(OTHER_IDS);
             }
-            if (!tables.readCommands(look, request.scanBytes())) {
+            if (!tables.readInserted(Topics.COMMANDS, look, clock.millis(), request.scanBytes(), look::add)) {
                 tally.missesCommands();
                 tally.remark(
-                        "only the last %d MiB of the command table were searched for commands that the engine did not capture. Upkeep dispatches any others once they are 15 minutes overdue; --scan finds them now"
+                        "only the last %d MiB of the command table were searched for commands that the engine did not capture, because it has ids that are not ordered by time, or lacks the index of db migrate --lean-tables. Upkeep dispatches any others once they are 15 minutes overdue; --scan finds them now"
                                 .formatted(request.scanBytes() >> 20));
             }
             tables.movedTableProblems().forEach(problem -> tally.add(new Gap(problem, true)));
-            return tables.awaitEngine(SETTLE_TIME, () -> false);
+            return new EngineWait(tables, config, progress).await(SETTLE_TIME, () -> false);
         });
         new MissedRows(config).report(look, tally);
         // A row that the engine has not reached becomes a suspect. Only then is it worth waiting for the engine.
@@ -153,15 +176,20 @@ public final class Verifier {
                         "not judged, for lack of a ce_id: %s of %s".formatted(Plural.of(count, "record"), topic)));
     }
 
-    private void lookAgain(Look look, VerifyRequest request, WindowReader reader, Tally tally) {
-        Destinations destinations = new Destinations(config, request);
-        progress.stage("taking a second look at " + Plural.of(tally.suspects().size(), "id"));
+    /** Returns a gap if the engine has not passed the rows that are committed now. */
+    private Optional<Gap> awaitEngine(VerifyRequest request) {
         EngineRefusal refusal = new EngineRefusal(engineRefusal);
-        boolean hasEnginePassed = withTables(tables -> {
-            tables.readById(look, tally.suspects(), row -> addRow(row, look, destinations));
-            return !tally.needsEngine() || tables.awaitEngineTwice(request.patience(), refusal::exists);
-        });
-        judge(look, reader, destinations, hasEnginePassed ? Optional.empty() : Optional.of(refusal.gap()), tally);
+        boolean hasPassed = withTables(
+                tables -> new EngineWait(tables, config, progress).awaitTwice(request.patience(), refusal::exists));
+        return hasPassed ? Optional.empty() : Optional.of(refusal.gap());
+    }
+
+    private void lookAgain(
+            Look look, VerifyRequest request, WindowReader reader, Optional<Gap> engineGap, Tally tally) {
+        Destinations destinations = new Destinations(config, request);
+        progress.stage("taking another look at " + Plural.of(tally.suspects().size(), "id"));
+        withTables(tables -> tables.readById(look, tally.suspects())).forEach(row -> addRow(row, look, destinations));
+        judge(look, reader, destinations, engineGap, tally);
     }
 
     private static void addRow(Fact row, Look look, Destinations destinations) {
@@ -180,8 +208,12 @@ public final class Verifier {
         config.channels().forEach(channel -> topics.blindSpot(channel).ifPresent(tally::add));
         EventJudge events =
                 new EventJudge(look, topics, destinations, config.topicNames().rawEvents(), engineGap);
-        HandlerJudge handlers =
-                new HandlerJudge(look, topics, config.topicNames().rawCommands(), engineGap);
+        HandlerJudge handlers = new HandlerJudge(
+                look,
+                topics,
+                new RemovedCopies(topics, destinations, reader),
+                config.topicNames().rawCommands(),
+                engineGap);
         progress.stage("comparing");
         LongAdder judged = new LongAdder();
         return withTables(tables -> {

@@ -27,7 +27,8 @@ import java.util.stream.Stream;
  * <tr><td>{@code cursor}</td><td>where upkeep's next pass begins, and {@code held} if rows there are unjudged</td></tr>
  * <tr><td>{@code alarm}</td><td>the wrong rows that upkeep has found</td></tr>
  * <tr><td>{@code mended}</td><td>the alarm that a later verification no longer confirmed</td></tr>
- * <tr><td>{@code backlog}</td><td>the time whose rows upkeep had to leave out after an outage</td></tr>
+ * <tr><td>{@code backlog}</td><td>the time of an outage whose rows are not verified yet</td></tr>
+ * <tr><td>{@code pass}</td><td>what upkeep's last {@link Pass} has covered and seen</td></tr>
  * <tr><td>{@code covered}</td><td>the backlog that a later verification has covered</td></tr>
  * </table>
  */
@@ -67,12 +68,27 @@ public final class VerifyRecords {
     public record Cursor(Instant time, boolean isHeld) {}
 
     /**
-     * Upkeep's state. Each part is empty if it was never stored, and the last two also once they have ended.
+     * A pass of upkeep.
      *
-     * @param backlog the time whose rows no pass could judge before they left its window
+     * @param percent the share of the time since the previous pass that it has covered
+     * @param leaderEpochs changes when a partition gets another leader
      */
-    public record State(Optional<Cursor> cursor, Optional<Alarm> alarm, Optional<TimeWindow> backlog) {}
+    public record Pass(int percent, long leaderEpochs) {}
 
+    /**
+     * Upkeep's state. Each part is empty if it was never stored, and alarm and backlog also once they have ended.
+     *
+     * @param backlog the time of an outage whose rows are not verified yet
+     */
+    public record State(
+            Optional<Cursor> cursor, Optional<Alarm> alarm, Optional<TimeWindow> backlog, Optional<Pass> lastPass) {
+
+        public State(Optional<Cursor> cursor, Optional<Alarm> alarm, Optional<TimeWindow> backlog) {
+            this(cursor, alarm, backlog, Optional.empty());
+        }
+    }
+
+    private static final String PASS = "pass";
     private static final String CURSOR = "cursor";
     private static final String ALARM = "alarm";
     private static final String MENDED = "mended";
@@ -121,7 +137,10 @@ public final class VerifyRecords {
                                 Set.of(fields[4].split(",", -1)))),
                 parse(
                         Optional.ofNullable(stored.get(BACKLOG)).filter(text -> !text.equals(stored.get(COVERED))),
-                        fields -> new TimeWindow(Instant.parse(fields[0]), Instant.parse(fields[1]))));
+                        fields -> new TimeWindow(Instant.parse(fields[0]), Instant.parse(fields[1]))),
+                parse(
+                        Optional.ofNullable(stored.get(PASS)),
+                        fields -> new Pass(Integer.parseInt(fields[0]), Long.parseLong(fields[1]))));
     }
 
     private static <T> Optional<T> parse(Optional<String> text, Function<String[], T> parser) {
@@ -136,7 +155,8 @@ public final class VerifyRecords {
     public void write(State state) {
         Map<String, String> entries = new LinkedHashMap<>();
         state.alarm().ifPresent(alarm -> entries.put(ALARM, alarm.text()));
-        state.backlog().ifPresent(backlog -> entries.put(BACKLOG, text(backlog)));
+        entries.put(BACKLOG, state.backlog().map(VerifyRecords::text).orElse("none"));
+        state.lastPass().ifPresent(pass -> entries.put(PASS, pass.percent() + " " + pass.leaderEpochs()));
         state.cursor().ifPresent(cursor -> entries.put(CURSOR, cursor.time() + (cursor.isHeld() ? HELD : "")));
         topic.write(prefix(config), entries);
     }
@@ -162,9 +182,8 @@ public final class VerifyRecords {
 
     /** Like {@link #endIfMended}, for a backlog. All parts must have read its rows. */
     public boolean endIfCovered(TimeWindow backlog, VerifyReport report, boolean acceptsUnjudged) {
-        boolean isRead = !report.reach().since().isAfter(backlog.since())
-                && !report.settledUntil().isBefore(backlog.until());
-        boolean ends = findsNothingIn(backlog.since(), backlog.until(), report) && (isRead || acceptsUnjudged);
+        boolean ends = findsNothingIn(backlog.since(), backlog.until(), report)
+                && (report.hasSettled(backlog) || acceptsUnjudged);
         if (ends) {
             topic.write(prefix(config), Map.of(COVERED, text(backlog)));
         }

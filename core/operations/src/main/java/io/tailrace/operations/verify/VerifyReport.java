@@ -56,6 +56,11 @@ public record VerifyReport(
         return gaps.stream().anyMatch(gap -> !gap.isLasting());
     }
 
+    /** Whether this time lies within the rows that were looked for, and all parts have read them. */
+    public boolean hasSettled(TimeWindow time) {
+        return !reach.since().isAfter(time.since()) && !settledUntil.isBefore(time.until());
+    }
+
     /** The rows of all channels with this verdict. */
     public long count(Verdict verdict) {
         return counts.values().stream()

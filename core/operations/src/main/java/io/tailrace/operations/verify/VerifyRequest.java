@@ -14,16 +14,31 @@ import java.util.Set;
  * @param alsoTopics further destinations to search
  * @param patience how long to wait for the engine, and for an open Kafka transaction
  * @param scanBytes how much of a table to read for rows that no index finds
+ * @param margin how long before the window the reading begins, because records carry the times of several hosts
+ * @param rounds how often the window is read, each time for a share of the ids; this divides the temporary files
  */
 public record VerifyRequest(
-        TimeWindow window, RoutesConfig routes, Set<String> alsoTopics, Duration patience, long scanBytes) {
+        TimeWindow window,
+        RoutesConfig routes,
+        Set<String> alsoTopics,
+        Duration patience,
+        long scanBytes,
+        Duration margin,
+        int rounds) {
 
     public static final Duration DEFAULT_PATIENCE = Duration.ofSeconds(30);
     public static final long DEFAULT_SCAN_BYTES = 256L << 20;
+    public static final Duration DEFAULT_MARGIN = Duration.ofMinutes(1);
 
     public VerifyRequest {
 
         alsoTopics = Set.copyOf(alsoTopics);
+    }
+
+    /** Reads the window once, with the default margin. */
+    public VerifyRequest(
+            TimeWindow window, RoutesConfig routes, Set<String> alsoTopics, Duration patience, long scanBytes) {
+        this(window, routes, alsoTopics, patience, scanBytes, DEFAULT_MARGIN, 1);
     }
 
     /** Covers all rows since an instant, with the default limits. */

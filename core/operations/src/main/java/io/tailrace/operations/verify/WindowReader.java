@@ -47,14 +47,19 @@ final class WindowReader implements AutoCloseable {
      * @param since epoch milliseconds; a record written at this time or later would have been read
      * @param gap why an earlier one might not
      */
-    record Coverage(boolean exists, long since, Gap gap) {
+    record Coverage(boolean exists, long since, Gap gap, boolean isCompacted) {
 
         private static final Gap NONE = new Gap("", true);
-        static final Coverage COMPLETE = new Coverage(true, Long.MIN_VALUE, NONE);
-        static final Coverage NO_TOPIC = new Coverage(false, Long.MIN_VALUE, NONE);
+        static final Coverage COMPLETE = new Coverage(true, Long.MIN_VALUE, NONE, false);
+        static final Coverage NO_TOPIC = new Coverage(false, Long.MIN_VALUE, NONE, false);
 
         static Coverage none(String cause, boolean isLasting) {
-            return new Coverage(true, Long.MAX_VALUE, new Gap(cause, isLasting));
+            return new Coverage(true, Long.MAX_VALUE, new Gap(cause, isLasting), false);
+        }
+
+        /** Whether the topic was read, but its retention or compaction may have removed a record of this time. */
+        boolean mayHaveRemoved(long time) {
+            return time < since && since != Long.MAX_VALUE;
         }
 
         Optional<Gap> gapAt(long time) {
@@ -121,6 +126,13 @@ final class WindowReader implements AutoCloseable {
             // Reading them reports that.
             return 0;
         }
+    }
+
+    /** Returns the first offset at or after a time in each partition, or its end. */
+    Map<TopicPartition, Long> offsetsAt(String topic, long time) {
+        return starts(
+                AdminCalls.listOffsets(admin, AdminCalls.listPartitions(admin, List.of(topic)), OffsetSpec.latest()),
+                time);
     }
 
     /** Reads up to the high watermarks, and so waits for the transactions that are open now. */
@@ -245,7 +257,11 @@ final class WindowReader implements AutoCloseable {
         String cause = compactedUntil > trimmedUntil
                 ? "topic %s is compacted, so a record may have been replaced. Verify within its min.compaction.lag.ms"
                 : "topic %s no longer retains the whole window. Choose a later --since";
-        return new Coverage(true, Math.max(trimmedUntil, compactedUntil), new Gap(cause.formatted(topic), true));
+        return new Coverage(
+                true,
+                Math.max(trimmedUntil, compactedUntil),
+                new Gap(cause.formatted(topic), true),
+                compactedUntil > trimmedUntil);
     }
 
     private static String setting(Config settings, String name, String fallback) {

@@ -15,6 +15,7 @@ import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.operations.trace.RowProgress;
 import io.tailrace.operations.trace.RowProgress.State;
 import io.tailrace.operations.trace.WaitingKey;
+import io.tailrace.operations.verify.VerifyRecords;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -44,7 +45,9 @@ class StatusVerdictTest {
                 "tableKeys",
                 "pauses",
                 "commands",
-                "movedTables"
+                "movedTables",
+                "topicRisks",
+                "verification"
             })
     void allIsWellOnlyIfEverythingWasRead(String read) {
         assertThat(titles()).containsExactly("All is well");
@@ -124,6 +127,13 @@ class StatusVerdictTest {
         assertThat(verdict().keepingUp()).isEqualTo("Not known");
     }
 
+    @Test
+    void saysWhatShareUpkeepHasVerified() {
+        shop.verifiedPercent = 16;
+
+        assertThat(verdict().headline().details()).anyMatch(line -> line.text().contains("covered 16 %"));
+    }
+
     private StatusVerdict verdict() {
         return StatusVerdict.of(CONFIG, shop, NOW);
     }
@@ -154,6 +164,7 @@ class StatusVerdictTest {
         boolean isSlotActive = true;
         boolean isScanComplete = true;
         List<WaitingKey> keys = List.of();
+        int verifiedPercent = 100;
 
         private <T> Reading<T> read(String name, T value) {
             return name.equals(unread) ? new Reading<>(Optional.empty(), error) : Reading.of(value);
@@ -221,6 +232,19 @@ class StatusVerdictTest {
         @Override
         public Reading<List<String>> movedTables(SourceConfig source) {
             return read("movedTables", List.of());
+        }
+
+        @Override
+        public Reading<List<String>> topicRisks() {
+            return read("topicRisks", List.of());
+        }
+
+        @Override
+        public Reading<VerifyRecords.State> verification(SourceConfig source) {
+            var pass = new VerifyRecords.Pass(verifiedPercent, 0);
+            return read(
+                    "verification",
+                    new VerifyRecords.State(Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(pass)));
         }
     }
 }

@@ -19,6 +19,7 @@ class MetricNamesTest {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         UpkeepMetrics metrics = new UpkeepMetrics(registry, "shop", List.of("events"), () -> true);
         metrics.recordPurged("outbox", 0);
+        metrics.recordTableSize("outbox", 0);
 
         MetricsReference.assertListed("Upkeep", registry);
         ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));

@@ -9,6 +9,7 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicRisks;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
@@ -25,6 +26,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,8 @@ import org.junit.jupiter.api.Test;
 /** Tests {@code retention.dead: 0s}, which keeps dead letters forever. */
 @RealParts
 class RetentionWithoutExpiryTest {
+
+    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     @Test
     void purgesFinishedInboxRowsAndKeepsThoseOfDeadLetters(Stack stack) throws Exception {
@@ -43,14 +47,26 @@ class RetentionWithoutExpiryTest {
         tables.insertCompletedInbox(2, "6 days");
         tables.insertDeadInbox("billing", 3, "400 days");
         new DeadLetterFixture(config).addAged("billing", id(3), "k", Duration.ofDays(400));
-        UpkeepMetrics metrics = new UpkeepMetrics(new SimpleMeterRegistry(), "shop", config.channels(), () -> true);
+        UpkeepMetrics metrics = new UpkeepMetrics(registry, "shop", config.channels(), () -> true);
 
         try (TableFixture.SlotAdvancer engine = tables.startAdvancer();
                 Connection connection = stack.connect()) {
             new RetentionJob(config, metrics, InstantSource.system()).runPass(connection, new StopSignal());
+            StorageWatch storage = new StorageWatch(config.source().tables(), metrics);
+            storage.measureTables(connection);
+            stack.createTopic("events.a", 1, Map.of("cleanup.policy", "compact"));
+            storage.checkTopics(config, config.router().routes());
         }
 
         assertThat(tables.rows()).containsExactly(2, 3);
+        assertThat(TopicRisks.stored(config)).singleElement().asString().contains("events.a is compacted");
+        assertThat(registry.get("tailrace.upkeep.purge.blocked").gauge().value())
+                .isZero();
+        assertThat(registry.get("tailrace.upkeep.unsafe.topic.settings").gauge().value())
+                .isOne();
+        assertThat(registry.get("tailrace.upkeep.table.size").gauges())
+                .hasSize(3)
+                .allMatch(size -> size.value() > 0);
         assertThat(tables.inboxColumn(3, "status")).isEqualTo("DEAD");
         assertThat(new DeadLetterAdmin(config).list("billing", DeadLetterFilter.ALL))
                 .extracting(DeadLetter::rowId)
@@ -75,7 +91,7 @@ class RetentionWithoutExpiryTest {
             new TopicProvisioner(admin, stack.bootstrapServers(), true).ensure(List.of(letters));
             // As if an executor had created it, and no router had noticed yet.
         }
-        UpkeepMetrics metrics = new UpkeepMetrics(new SimpleMeterRegistry(), "shop", config.channels(), () -> true);
+        UpkeepMetrics metrics = new UpkeepMetrics(registry, "shop", config.channels(), () -> true);
 
         try (TableFixture.SlotAdvancer ignored = tables.startAdvancer();
                 Connection connection = stack.connect()) {
@@ -83,5 +99,7 @@ class RetentionWithoutExpiryTest {
         }
 
         assertThat(tables.rows()).containsExactly(3);
+        assertThat(registry.get("tailrace.upkeep.purge.blocked").gauge().value())
+                .isOne();
     }
 }

@@ -19,6 +19,7 @@ import io.tailrace.operations.status.Readings;
 import io.tailrace.operations.status.StatusCollector;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.operations.trace.WaitingKey;
+import io.tailrace.operations.verify.VerifyRecords;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -94,6 +95,24 @@ record CachedReadings(TailraceConfig config, Backend backend, RowPages rows, Vis
                 backend.fromDatabase(
                         source, List.of("moved tables"), () -> StatusCollector.movedTables(source, database)),
                 Pace.DATABASE);
+    }
+
+    @Override
+    public Reading<List<String>> topicRisks() {
+        return current(
+                backend.fromTopic(
+                        config.topicNames().operations(), List.of("topic risks"), backend.watch()::storedTopicRisks),
+                Pace.KAFKA);
+    }
+
+    @Override
+    public Reading<VerifyRecords.State> verification(SourceConfig source) {
+        return current(
+                backend.fromTopic(
+                        config.topicNames().operations(),
+                        List.of("verification", source.name()),
+                        new VerifyRecords(config.of(source))::read),
+                Pace.KAFKA);
     }
 
     /** Static, because a snapshot keeps its read, which must not keep this visit. */

@@ -172,7 +172,8 @@ class VerifyCalmTest {
             stack.execute(
                     "INSERT INTO tailrace.outbox (id, event_name) VALUES (gen_random_uuid(), 'stock.counted')",
                     "INSERT INTO tailrace.outbox (id, event_name) VALUES ('f0000000-0000-4000-8000-000000000000', 'sales.seen')");
-            pipeline.app.insertCommand(null, "{}");
+            stack.execute(
+                    "INSERT INTO tailrace.internal_command (id, command_name) VALUES ('f0000000-0000-4000-8000-000000000001', 'shop.work')");
             pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L));
             pipeline.deleteRecords(compacted);
 

@@ -70,6 +70,9 @@ class VerifyUpkeepTest {
             }
 
             // By this instance's clock the rows are too old for its window, so only the stored alarm tells of them.
+            Cursor ahead = new Cursor(Instant.now().plus(Duration.ofHours(2)), false);
+            new VerifyRecords(pipeline.parts.config())
+                    .write(new State(Optional.of(ahead), Optional.empty(), Optional.empty()));
             MeterRegistry second = new SimpleMeterRegistry();
             try (Upkeep upkeep = upkeep(pipeline.parts.config(), second, Duration.ofHours(2))) {
                 upkeep.start();
@@ -79,10 +82,6 @@ class VerifyUpkeepTest {
                                         .count()
                                 > 0);
                 assertThat(missing(second)).isEqualTo(2);
-                assertThat(second.get("tailrace.upkeep.unverified.seconds")
-                                .counter()
-                                .count())
-                        .isGreaterThan(3600);
 
                 pipeline.mend(pipeline.expectWrong("missing events", ids));
                 pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L));
@@ -102,6 +101,8 @@ class VerifyUpkeepTest {
             pipeline.app.insertEvents(SOLD, "order-1", 1, 2);
             pipeline.awaitClean(Topics.EVENTS, Map.of(WAITING, 2L));
             Alarm alarm = new Alarm(before, Instant.now(), 2, 0, Set.of(Topics.EVENTS));
+            // Another test may have restarted the broker, which the first pass takes for an outage.
+            runPasses(pipeline, 1);
             records.write(new State(Optional.of(new Cursor(before, false)), Optional.of(alarm), Optional.empty()));
 
             assertThat(pipeline.parts.run("verify")).contains("not checked to the end: 2 rows.");
@@ -123,6 +124,10 @@ class VerifyUpkeepTest {
                 double passSeconds = passes.totalTime(TimeUnit.SECONDS);
                 assertThat(registry.get("tailrace.upkeep.verify.age").gauge().value())
                         .isGreaterThan(passSeconds);
+                assertThat(registry.get("tailrace.upkeep.unverified.seconds")
+                                .counter()
+                                .count())
+                        .isGreaterThan(3600);
             }
             TimeWindow backlog = records.read().backlog().orElseThrow();
             assertThat(records.endIfCovered(backlog, pipeline.report(backlog.since(), later), false))
@@ -143,6 +148,44 @@ class VerifyUpkeepTest {
                 assertThat(records.endIfMended(unjudged, report, true)).isTrue();
             }
         }
+    }
+
+    /** The passes take only the newest record or two, so none of them would see the loss. */
+    @Test
+    @Tag("ci")
+    void verifiesTheWholeTimeInWhichAPartitionLackedItsLeader(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack, settings -> settings.with("verify.every", "1s").with("verify.max-records", "2"))) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertEvents(SOLD, "order-1", 1, 20);
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 20L));
+            pipeline.parts.stop(PipelineStage.ENGINE);
+            pipeline.parts.stop(PipelineStage.ROUTER);
+            runPasses(pipeline, 2);
+            pipeline.deleteRecords(pipeline.sales);
+            State sampled = runPasses(pipeline, 1);
+            assertThat(sampled.alarm()).isEmpty();
+            assertThat(sampled.lastPass().orElseThrow().percent()).isLessThan(100);
+
+            stack.kafka().stop();
+            stack.kafka().start();
+            await().atMost(TIMEOUT).until(() -> pipeline.report().findings().size() == 20);
+
+            State state = runPasses(pipeline, 2);
+            assertThat(state.alarm().map(Alarm::missing)).contains(20L);
+            assertThat(state.backlog()).isEmpty();
+        }
+    }
+
+    private static State runPasses(VerifiedPipeline pipeline, int passes) {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        try (Upkeep upkeep = upkeep(pipeline.parts.config(), registry, Duration.ZERO)) {
+            upkeep.start();
+            await().atMost(TIMEOUT)
+                    .until(() ->
+                            registry.get("tailrace.upkeep.verify.pass").timer().count() >= passes);
+        }
+        return new VerifyRecords(pipeline.parts.config()).read();
     }
 
     private static Upkeep upkeep(TailraceConfig config, MeterRegistry registry, Duration clockAhead) {

@@ -1,0 +1,76 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.verify.Fact.Kind;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Follows the events that the router has delivered, and that compaction or retention has removed since. Nothing can show
+ * any more that they arrived, but the inbox still shows whether a subscription has handled them. Single use.
+ */
+final class RemovedCopies {
+
+    /** The most by which the timestamps of two hosts differ. */
+    private static final long MINUTE = Duration.ofMinutes(1).toMillis();
+
+    /** Without an audit record, these leave open whether the router has delivered an event. */
+    private static final Set<Kind> UNDELIVERED =
+            EnumSet.of(Kind.UNREAD, Kind.STORED, Kind.DEAD_LETTER, Kind.TOMBSTONE, Kind.CLEARED);
+
+    private record Moment(String topic, long time) {}
+
+    private final TopicEvidence topics;
+    private final Destinations destinations;
+    private final WindowReader reader;
+    private final Map<Moment, Map<TopicPartition, Long>> offsets = new HashMap<>();
+
+    RemovedCopies(TopicEvidence topics, Destinations destinations, WindowReader reader) {
+        this.topics = topics;
+        this.destinations = destinations;
+        this.reader = reader;
+    }
+
+    /** Returns a stand-in for the removed record of an event, with its topic but without partition and offset. */
+    Optional<Fact> find(List<Fact> facts) {
+        if (facts.stream().anyMatch(fact -> fact.isCopy() || fact.kind() == Kind.RAW_MOVED)
+                || topics.blindSpot(Topics.EVENTS).isPresent()) {
+            return Optional.empty();
+        }
+        List<Fact> event = facts.stream()
+                .filter(fact -> fact.channel().equals(Topics.EVENTS))
+                .toList();
+        Optional<Fact> audit = Fact.first(event, Kind.AUDIT);
+        if (audit.isPresent()) {
+            return removedFrom(List.of(audit.get().topic().split(",", -1)), audit.get());
+        }
+        return Fact.first(event, Kind.RAW)
+                .filter(raw -> event.stream().noneMatch(fact -> UNDELIVERED.contains(fact.kind()))
+                        && !destinations.isAudited(raw))
+                .flatMap(raw -> removedFrom(destinations.of(raw), raw));
+    }
+
+    private Optional<Fact> removedFrom(Collection<String> sentTo, Fact event) {
+        return sentTo.stream()
+                .filter(topic -> topics.coverageOf(topic).mayHaveRemoved(event.time()))
+                .findFirst()
+                .map(topic -> event.at(topic, -1, -1));
+    }
+
+    /**
+     * Whether a subscription has finished all records of the topic up to a minute or two after the removed one. Until
+     * then, an executor may have it in its memory.
+     */
+    boolean isPassed(String channel, Fact removed) {
+        Moment later = new Moment(removed.topic(), (removed.time() / MINUTE + 2) * MINUTE);
+        return offsets.computeIfAbsent(later, any -> reader.offsetsAt(later.topic(), later.time())).entrySet().stream()
+                .allMatch(each -> topics.finishedBy(channel).getOrDefault(each.getKey(), 0L) >= each.getValue());
+    }
+}

@@ -1,0 +1,94 @@
+package io.tailrace.system.operations;
+
+import static io.tailrace.operations.verify.Verdict.DELIVERED;
+import static io.tailrace.operations.verify.Verdict.WAITING;
+import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
+import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
+import static io.tailrace.system.operations.VerifiedPipeline.counts;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.verify.VerifyRecords;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests what an operator learns when Kafka may remove, or has removed, a record that a part still needs. */
+@RealParts
+@Tag("ci")
+class RemovedRecordsTest {
+
+    private static final String BILLING = "billing";
+
+    /** A deletion and a moved offset leave what the log cleaner leaves, without the wait for it. */
+    @Test
+    void namesUnsafeTopicsAndTheEventsThatASubscriptionLost(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack,
+                settings ->
+                        settings.route("sales.quiet", Map.of("audit", "false")).subscription(BILLING, "sales.*"))) {
+            Instant start = Instant.now();
+            pipeline.startExecutor();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertEvent(SOLD, "order-1", 1);
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
+            pipeline.stopExecutor();
+            set(pipeline, pipeline.sales, "cleanup.policy", "compact,delete");
+            List<UUID> lost = List.of(
+                    pipeline.app.insertEvent(SOLD, "order-1", 2),
+                    pipeline.app.insertEvent("sales.quiet", "order-1", 3));
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 3L));
+            pipeline.deleteRecords(pipeline.sales);
+
+            // An executor could still have them in its memory.
+            assertThat(counts(pipeline.report(), BILLING)).isEqualTo(Map.of(DELIVERED, 1L, WAITING, 2L));
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
+            pipeline.mend(pipeline.expectWrong("missing billing", lost));
+            pipeline.startExecutor();
+            await().atMost(TIMEOUT).until(() -> pipeline.app.effects().size() == 3);
+
+            VerifyRecords.Alarm alarm = new VerifyRecords.Alarm(start, Instant.now(), 2, 0, Set.of(BILLING));
+            new VerifyRecords(pipeline.parts.config())
+                    .write(new VerifyRecords.State(Optional.empty(), Optional.of(alarm), Optional.empty()));
+            assertThat(pipeline.parts.run("status -o json"))
+                    .contains("rows-wrong", pipeline.sales + " is compacted", "min.compaction.lag.ms=604800000");
+            assertThat(pipeline.parts.run("verify", 3)).contains("3 of 6 rows (50 %)");
+
+            String changelog = stack.namespace() + ".router-lane-changelog";
+            Topics topics = pipeline.parts.topics();
+            set(pipeline, pipeline.sales, "min.compaction.lag.ms", "604800000");
+            set(pipeline, topics.rawEvents(), "cleanup.policy", "compact");
+            set(pipeline, topics.commands(), "retention.bytes", "1000000");
+            set(pipeline, changelog, "cleanup.policy", "delete");
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(pipeline.parts.run("status -o json"))
+                            .contains(
+                                    topics.rawEvents() + ": cleanup.policy must be delete",
+                                    topics.commands() + ": retention.bytes must be -1",
+                                    changelog + ": cleanup.policy must be compact")
+                            .doesNotContain("is compacted", "rows-wrong"));
+        }
+    }
+
+    private static void set(VerifiedPipeline pipeline, String topic, String setting, String value) {
+        AdminCalls.await(pipeline.admin
+                .incrementalAlterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.TOPIC, topic),
+                        List.of(new AlterConfigOp(new ConfigEntry(setting, value), AlterConfigOp.OpType.SET))))
+                .all());
+    }
+}
