@@ -60,7 +60,11 @@ final class PayloadWriterConfigurations {
         static ObjectMapper withAllValues(ObjectMapper mapper) {
             JsonInclude.Value given = mapper.getSerializationConfig().getDefaultPropertyInclusion();
             JsonInclude.Value complete = complete(given);
-            return complete.equals(given) ? mapper : mapper.copy().setDefaultPropertyInclusion(complete);
+            try {
+                return complete.equals(given) ? mapper : mapper.copy().setDefaultPropertyInclusion(complete);
+            } catch (IllegalStateException subclassWithoutCopy) {
+                return mapper;
+            }
         }
     }
 }

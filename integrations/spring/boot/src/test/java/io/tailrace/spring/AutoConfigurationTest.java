@@ -181,6 +181,15 @@ class AutoConfigurationTest {
     }
 
     @Test
+    void writesWithAMapperThatCannotBeCopied() {
+        ObjectMapper own = new ObjectMapper() {}.setDefaultPropertyInclusion(JsonInclude.Include.NON_EMPTY);
+        new ApplicationContextRunner()
+                .withBean(ObjectMapper.class, () -> own)
+                .withUserConfiguration(PayloadWriterConfigurations.Jackson2.class)
+                .run(context -> assertThat(context.getBean(PayloadWriter.class).write(List.of(1))).isEqualTo("[1]"));
+    }
+
+    @Test
     void originHasUserAndTrace() {
         var trace = stub(
                 TraceContext.class,
