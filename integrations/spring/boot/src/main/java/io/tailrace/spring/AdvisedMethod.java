@@ -64,6 +64,16 @@ record AdvisedMethod(Method method, Class<?> target) {
      * @param change returns an advisor's advice, or what takes its place
      */
     Object copy(Object bean, List<Advice> outermost, Function<Advisor, Advice> change, List<Advice> innermost) {
+        return copy(bean, outermost, change, List.of(), innermost);
+    }
+
+    /** @param between follows each advice of the method */
+    Object copy(
+            Object bean,
+            List<Advice> outermost,
+            Function<Advisor, Advice> change,
+            List<Advice> between,
+            List<Advice> innermost) {
         if (!(bean instanceof Advised proxy)) {
             return bean;
         }
@@ -73,7 +83,7 @@ record AdvisedMethod(Method method, Class<?> target) {
         factory.setPreFiltered(proxy.isPreFiltered());
         if (proxy.getTargetSource() instanceof SimpleBeanTargetSource scope) {
             factory.addAdvisors(proxy.getAdvisors());
-            factory.setTargetSource(new ScopedTarget(scope, each -> copy(each, outermost, change, innermost)));
+            factory.setTargetSource(new ScopedTarget(scope, each -> copy(each, outermost, change, between, innermost)));
             return factory.getProxy(bean.getClass().getClassLoader());
         }
         outermost.forEach(advice -> factory.addAdvisor(advisor(Pointcut.TRUE, true, advice)));
@@ -85,9 +95,10 @@ record AdvisedMethod(Method method, Class<?> target) {
                 factory.addAdvisor(advisor(pointcutOf(advisor), true, changed));
                 factory.addAdvisor(advisor(pointcutOf(advisor), false, advisor.getAdvice()));
             }
+            between.forEach(advice -> factory.addAdvisor(advisor(Pointcut.TRUE, true, advice)));
         }
         if (AopProxyUtils.getSingletonTarget(proxy) instanceof Advised inner) {
-            factory.setTarget(copy(inner, List.of(), change, innermost));
+            factory.setTarget(copy(inner, List.of(), change, between, innermost));
         } else {
             factory.setTargetSource(proxy.getTargetSource());
             innermost.forEach(advice -> factory.addAdvisor(advisor(Pointcut.TRUE, true, advice)));

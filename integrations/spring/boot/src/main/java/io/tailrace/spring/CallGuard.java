@@ -4,6 +4,7 @@ import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunningCommand;
 import io.tailrace.postgres.WriteWatch;
+import io.tailrace.spring.events.PendingEvents;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,8 +22,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Keeps the advice of one method from repeating its writes in the row's transaction, and a cache from skipping them. It
  * watches from both ends of the chain of advice, so it needs to know no library of retries. Thread-safe.
  *
- * <p>A call may be repeated while the transaction holds nothing of it. Otherwise the run ends as that call did, because a
- * savepoint cannot undo what an ORM or a callback keeps in memory.
+ * <p>A failed call may be repeated while the transaction holds nothing of it. Otherwise the run ends as that call did,
+ * because a savepoint cannot undo what an ORM or a callback keeps in memory. A call after a success is no retry: advice may
+ * call the method for each tenant.
  */
 final class CallGuard {
     private static final System.Logger LOG = System.getLogger(CallGuard.class.getName());
@@ -66,6 +68,23 @@ final class CallGuard {
         };
     }
 
+    /** Follows each advice, and sees the failures that it might retry, also those of the advice further in. */
+    MethodInterceptor between() {
+        return call -> {
+            boolean succeeded = false;
+            try {
+                Object result = call.proceed();
+                succeeded = !(result instanceof Result) || result instanceof Result.Success;
+                return result;
+            } finally {
+                Calls calls = running.get();
+                if (calls != null && !succeeded) {
+                    calls.hasFailed = true;
+                }
+            }
+        };
+    }
+
     /** Calls the method also after a hit, which may stem from another row or from a run that was rolled back. */
     MethodInterceptor withoutHits(MethodInterceptor cache) {
         return call -> {
@@ -87,6 +106,7 @@ final class CallGuard {
         private final @Nullable WriteWatch writes;
         private final int callbacks = countCallbacks();
         private int count;
+        private boolean hasFailed;
         private boolean isOver;
         private @Nullable Object returned;
         private @Nullable Throwable thrown;
@@ -115,7 +135,7 @@ final class CallGuard {
 
         @Nullable
         Object callMethod(MethodInvocation call) throws Throwable {
-            if (count++ > 0 && (isOver || !isUntouched())) {
+            if (count++ > 0 && hasFailed && (isOver || !isUntouched())) {
                 isOver = true;
                 warnOnce(
                         "its advice may not repeat a call that has changed the row's transaction, so the row's own policy"
@@ -124,6 +144,7 @@ final class CallGuard {
                 return call.getMethod().getReturnType() == Result.class ? Result.success() : null;
             }
             try {
+                hasFailed = false;
                 thrown = null;
                 returned = call.proceed();
                 return returned;
@@ -144,6 +165,7 @@ final class CallGuard {
                     return false;
                 }
                 status.flush();
+                PendingEvents.write();
                 return !writes.hasWritten();
             } catch (SQLException | RuntimeException aborted) {
                 return false;

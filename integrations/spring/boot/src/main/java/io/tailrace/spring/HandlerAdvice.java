@@ -87,6 +87,7 @@ final class HandlerAdvice {
                 advisor -> advisor.getAdvice() instanceof CacheInterceptor cache
                         ? guard.withoutHits(cache)
                         : advisor.getAdvice(),
+                List.of(guard.between()),
                 List.of(guard.innermost()));
     }
 

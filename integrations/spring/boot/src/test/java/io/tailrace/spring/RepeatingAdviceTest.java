@@ -2,7 +2,9 @@ package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.client.TailraceEvent;
 import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.EventInterceptor;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.method.OnEvent;
 import io.tailrace.postgres.Sql;
@@ -19,10 +21,13 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.support.NameMatchMethodPointcut;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cache.CacheManager;
@@ -30,6 +35,7 @@ import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
@@ -92,11 +98,75 @@ class RepeatingAdviceTest {
             return (EventHandler) factory.getProxy();
         }
 
+        /** Its advice calls it twice on purpose, as for each of two tenants. */
+        @Bean
+        EventHandler each(Work work) {
+            return twice("shop.each", work::save, MethodInvocation::proceed);
+        }
+
+        @Bean
+        EventHandler checked(Work work) {
+            return twice("shop.checked", work::save, call -> {
+                Object result = call.proceed();
+                failOnce();
+                return result;
+            });
+        }
+
+        @Bean
+        EventHandler published(ApplicationEventPublisher events) {
+            Runnable body = () -> {
+                events.publishEvent(new Noted(1));
+                throw new IllegalStateException("flaky " + CALLS.get());
+            };
+            return twice("shop.published", body, MethodInvocation::proceed);
+        }
+
+        /** After this event, the handler's own adds no callback to the transaction. */
+        @Bean
+        EventInterceptor audit(ApplicationEventPublisher events) {
+            return (event, next) -> {
+                if (event.name().equals("shop.published")) {
+                    events.publishEvent(new Noted(0));
+                }
+                return next.proceed();
+            };
+        }
+
+        @Bean
+        PayloadWriter writer() {
+            return payload -> "{\"step\":0}";
+        }
+
         @Bean
         @Scope(value = "prototype", proxyMode = ScopedProxyMode.TARGET_CLASS)
         Refreshed refreshed() {
             return new Refreshed();
         }
+    }
+
+    @TailraceEvent("sales.noted")
+    record Noted(int step) {}
+
+    private static EventHandler twice(String name, Runnable body, MethodInterceptor inner) {
+        var factory = new ProxyFactory(EventHandler.of("billing", name, Map.class, (payload, event) -> {
+            body.run();
+            return Result.success();
+        }));
+        MethodInterceptor outer = call -> {
+            try {
+                ((ProxyMethodInvocation) call).invocableClone().proceed();
+            } catch (IllegalStateException flaky) {
+                // The second call is then a retry.
+            }
+            CALLS.incrementAndGet();
+            return call.proceed();
+        };
+        for (MethodInterceptor advice : List.of(outer, inner)) {
+            factory.addAdvisor(
+                    new DefaultPointcutAdvisor(new NameMatchMethodPointcut().addMethodName("handle"), advice));
+        }
+        return (EventHandler) factory.getProxy();
     }
 
     static class Refreshed {
@@ -193,9 +263,11 @@ class RepeatingAdviceTest {
                                 .startsWith("0 rows")
                                 .contains("flaky");
                     }
-                    for (String name : List.of("unwritten", "nested", "cached", "cached")) {
+                    for (String name : List.of("unwritten", "nested", "cached", "cached", "checked")) {
                         softly.assertThat(run(context, stack, name)).as(name).isEqualTo("1 rows");
                     }
+                    softly.assertThat(run(context, stack, "each")).isEqualTo("2 rows");
+                    softly.assertThat(run(context, stack, "published")).contains("flaky 0");
                     softly.assertAll();
 
                     CALLS.set(0);
