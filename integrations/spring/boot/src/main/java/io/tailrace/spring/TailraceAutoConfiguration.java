@@ -83,8 +83,12 @@ public class TailraceAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean // A parent context's listener already receives this context's events.
     @ConditionalOnProperty(name = "tailrace.application-events", matchIfMissing = true)
-    static TypedEventListener tailraceTypedEventListener(ObjectProvider<TailraceTemplate> templates) {
-        return new TypedEventListener(templates);
+    static TypedEventListener tailraceTypedEventListener(
+            ObjectProvider<TailraceTemplate> templates,
+            ListableBeanFactory beans,
+            ConfigurableEnvironment environment) {
+        return new TypedEventListener(
+                templates, beans, environment.getProperty("tailrace.application-events", Boolean.class, false));
     }
 
     @Bean

@@ -4,9 +4,12 @@ import io.tailrace.client.OutboxHook;
 import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.spring.events.Forwarding;
+import io.tailrace.spring.events.OwnListeners;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
@@ -14,6 +17,7 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.util.function.SingletonSupplier;
 
 /** Writes the objects with {@link TailraceEvent} that pass through Spring's {@code publishEvent} to the outbox. Thread-safe. */
 final class TypedEventListener implements ApplicationListener<ApplicationEvent>, Ordered {
@@ -24,7 +28,13 @@ final class TypedEventListener implements ApplicationListener<ApplicationEvent>,
 
     private final Set<Class<?>> warned = ConcurrentHashMap.newKeySet();
 
-    TypedEventListener(ObjectProvider<TailraceTemplate> templates) {
+    private final SingletonSupplier<OwnListeners> own;
+    private final boolean always;
+
+    /** @param always whether to write a row even beside the application's {@link OwnListeners} */
+    TypedEventListener(ObjectProvider<TailraceTemplate> templates, ListableBeanFactory beans, boolean always) {
+        this.own = SingletonSupplier.of(() -> new OwnListeners(beans));
+        this.always = always;
         this.templates = templates;
         OutboxHook.install(new Forwarding());
     }
@@ -34,7 +44,7 @@ final class TypedEventListener implements ApplicationListener<ApplicationEvent>,
         Object event = published instanceof PayloadApplicationEvent<?> wrapper ? wrapper.getPayload() : published;
         Class<?> type = event.getClass();
         if (type.isAnnotationPresent(TailraceEvent.class)) {
-            if (Forwarding.needsRow(event)) {
+            if (Forwarding.needsRow(event) && (always || !isLeftToListener(type))) {
                 publish(event);
             }
         } else if (type.isAnnotationPresent(TailraceCommand.class)) {
@@ -54,6 +64,22 @@ final class TypedEventListener implements ApplicationListener<ApplicationEvent>,
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE + 1;
+    }
+
+    private boolean isLeftToListener(Class<?> type) {
+        OwnListeners listeners = own.obtain();
+        Optional<String> cause = listeners
+                .forwarderOf(type)
+                .map(name -> "Its listener " + name + " writes to the outbox, and so decides alone.")
+                .or(() -> listeners
+                        .runningConsumerOf(type)
+                        .map(name -> name + " seems to pass on what it has received."));
+        cause.ifPresent(
+                text -> warn(
+                        type,
+                        text
+                                + " Set tailrace.application-events to true for a row in any case, or to false for none of any type."));
+        return cause.isPresent();
     }
 
     private void publish(Object event) {

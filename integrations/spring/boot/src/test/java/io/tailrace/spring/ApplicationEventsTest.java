@@ -26,14 +26,20 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.event.EventListener;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalApplicationListener;
+import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.event.TransactionalEventListenerFactory;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 import tools.jackson.databind.json.JsonMapper;
@@ -52,18 +58,65 @@ class ApplicationEventsTest {
     @TailraceEvent("sales.placed")
     record Placed(@OrderingKey String order, int step) {}
 
+    @TailraceEvent("sales.filtered")
+    record Filtered(int step) {}
+
+    @TailraceEvent("sales.renamed")
+    record Renamed(int step) {}
+
+    @TailraceEvent("sales.answered")
+    record Answered(int step) {}
+
+    record Listeners(TailraceTemplate tailrace, PlatformTransactionManager manager, ApplicationEventPublisher events) {
+        @EventListener
+        void on(Filtered event) {
+            if (event.step() > 0) {
+                tailrace.publish(event);
+            }
+        }
+
+        @TransactionalEventListener
+        void on(Renamed event) {
+            new TransactionTemplate(manager, new DefaultTransactionDefinition(Propagation.REQUIRES_NEW.value()))
+                    .executeWithoutResult(status -> tailrace.publish(
+                            Event.of("sales.other").json(tailrace.toJson(event)).header("by", "own")));
+        }
+
+        @EventListener
+        void on(Answered event) {
+            tailrace.publish(placed(event.step() + 1));
+        }
+
+        @EventListener
+        void on(Placed event) {}
+
+        @KafkaListener(topics = "sales")
+        void consume(List<Placed> received) {
+            received.forEach(events::publishEvent);
+        }
+
+        private static Placed placed(int step) {
+            return new Placed("o-1", step);
+        }
+    }
+
     @BeforeEach
     void open(Stack stack) throws SQLException {
         TailraceTemplateTest.migrate(stack);
         pool.setJdbcUrl(stack.jdbcUrl());
         pool.setMinimumIdle(1);
+        start(context);
+        tailrace = context.getBean(TailraceTemplate.class);
+    }
+
+    private void start(AnnotationConfigApplicationContext context) {
+        context.registerBean(TransactionalEventListenerFactory.class);
         context.registerBean(DataSource.class, () -> pool);
         context.registerBean(PlatformTransactionManager.class, () -> manager);
         context.registerBean(JsonMapper.class, () -> JsonMapper.shared());
         context.registerBean(OriginProvider.class, () -> () -> new Origin(TENANT.get(), null, null, null, null, null));
-        context.register(TailraceTemplateTest.Application.class);
+        context.register(TailraceTemplateTest.Application.class, Listeners.class);
         context.refresh();
-        tailrace = context.getBean(TailraceTemplate.class);
     }
 
     @AfterEach
@@ -151,6 +204,23 @@ class ApplicationEventsTest {
             tailrace.publish(placed(2));
         });
         assertThat(takeRows()).containsExactly("1");
+    }
+
+    @Test
+    void aListenerThatPublishesDecidesAloneAndAConsumerRepeatsNothing() {
+        commit(() -> {
+            List.of(new Filtered(0), new Filtered(1), new Renamed(2), new Answered(3), placed(5))
+                    .forEach(context::publishEvent);
+            context.getBean(Listeners.class).consume(List.of(placed(6)));
+        });
+        assertThat(takeRows()).containsExactlyInAnyOrder("1", "2 own", "3", "4", "5");
+
+        try (var always = new AnnotationConfigApplicationContext()) {
+            TestPropertyValues.of("tailrace.application-events=true").applyTo(always);
+            start(always);
+            commit(() -> List.of(new Filtered(0), new Filtered(1)).forEach(always::publishEvent));
+            assertThat(takeRows()).containsExactlyInAnyOrder("0", "1");
+        }
     }
 
     @Test

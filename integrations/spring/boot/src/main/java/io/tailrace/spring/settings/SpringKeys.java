@@ -27,8 +27,8 @@ final class SpringKeys {
             key(
                     "application-events",
                     Kind.BOOLEAN,
-                    "true",
-                    "Whether Spring's `publishEvent` writes typed events to the outbox."),
+                    null,
+                    "Whether Spring's `publishEvent` writes typed events to the outbox. By default it does unless a listener forwards the type."),
             key("keep-alive", Kind.BOOLEAN, "true", "Whether running parts keep the JVM alive after `main` returns."),
             key(
                     "wait-for-runners",
