@@ -18,9 +18,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Calls the schedules' SQL functions on a connection with auto-commit, so that a frozen process holds no lock. */
 public record ScheduleTable(Connection connection, TableNames tables) {
+
+    /** Behind a pooler the commit is a round trip of its own, so the server must end a transaction whose commit never comes. */
+    private static final String LIMIT_IDLE_TIME =
+            "(SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', '10s', true)) IS NOT NULL";
 
     /** Decides whether a declaration replaces another executor's; see {@code adopt_schedule}. */
     public enum Standing {
@@ -49,6 +55,13 @@ public record ScheduleTable(Connection connection, TableNames tables) {
             int pending,
             Instant readAt) {}
 
+    /** A plan, and the row from which it was made. */
+    public record Step(Row row, SchedulePlan plan) {
+        public String name() {
+            return row.definition().name();
+        }
+    }
+
     /** The values of a schedule's gauges. */
     public record Measure(boolean invalid, long overdueMillis, long lastSuccessMillis) {}
 
@@ -75,16 +88,27 @@ public record ScheduleTable(Connection connection, TableNames tables) {
         return Sql.list(connection, sql, ScheduleTable::row, texts(names));
     }
 
-    /** Returns false if the row has changed since it was read, or is locked. */
-    public boolean advance(Row row, SchedulePlan plan) throws SQLException {
+    /**
+     * Carries out plans in one round trip and one transaction. Returns false if it left one out, because its schedule has
+     * changed since it was read, or is locked.
+     */
+    public boolean advance(List<Step> steps) throws SQLException {
+        String sql = """
+                SELECT pg_catalog.bool_and(%s(name, revision, pg_catalog.string_to_array(due, ',')::timestamptz[], next_at, skipped))
+                FROM unnest(?::text[], ?::uuid[], ?::text[], ?::timestamptz[], ?::boolean[]) AS step (name, revision, due, next_at, skipped)
+                WHERE %s""".formatted(tables.qualified("advance_schedule"), LIMIT_IDLE_TIME);
         return Sql.isTrue(
                 connection,
-                call("advance_schedule", "?, ?, ?::timestamptz[], ?::timestamptz, ?"),
-                row.definition().name(),
-                row.revision(),
-                texts(plan.due()),
-                plan.next().map(Instant::toString).orElse("infinity"),
-                plan.skipped());
+                sql,
+                column(steps, Step::name),
+                column(steps, step -> step.row().revision()),
+                column(
+                        steps,
+                        step -> step.plan().due().stream()
+                                .map(Instant::toString)
+                                .collect(Collectors.joining(","))),
+                column(steps, step -> step.plan().next().map(Instant::toString).orElse("infinity")),
+                column(steps, step -> step.plan().skipped()));
     }
 
     public void reject(Row row, String problem) throws SQLException {
@@ -116,10 +140,12 @@ public record ScheduleTable(Connection connection, TableNames tables) {
                 row -> ScheduleSql.instant(row, "now").orElseThrow());
     }
 
-    /** Behind a pooler the commit is a round trip of its own, so the server must end a transaction whose commit never comes. */
     private String call(String function, String placeholders) {
-        String limit = "SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', '10s', true)";
-        return "SELECT * FROM %s(%s) WHERE (%s) IS NOT NULL".formatted(tables.qualified(function), placeholders, limit);
+        return "SELECT * FROM %s(%s) WHERE %s".formatted(tables.qualified(function), placeholders, LIMIT_IDLE_TIME);
+    }
+
+    private Array column(List<Step> steps, Function<Step, Object> value) throws SQLException {
+        return texts(steps.stream().map(value).toList());
     }
 
     private Array texts(Collection<?> values) throws SQLException {

@@ -12,6 +12,7 @@ import io.tailrace.executor.claim.ScheduleTable;
 import io.tailrace.executor.claim.ScheduleTable.Adoption;
 import io.tailrace.executor.claim.ScheduleTable.Row;
 import io.tailrace.executor.claim.ScheduleTable.Standing;
+import io.tailrace.executor.claim.ScheduleTable.Step;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.postgres.ScheduleSql;
 import java.sql.Connection;
@@ -19,8 +20,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,11 +58,12 @@ public final class ScheduleKeeper implements AutoCloseable {
     private static final Duration FAILURE_PAUSE = Duration.ofSeconds(1);
     private static final Duration SETUP_PAUSE = Duration.ofMinutes(1);
     private static final Duration LOCKED_PAUSE = Duration.ofMillis(100);
+    private static final Duration TIME_SLICE = Duration.ofMillis(500);
 
     /** As long as a confirmation lasts, so that after an outage other executors can renew theirs first. */
     private static final Duration STEADY_AFTER = Duration.ofSeconds(90);
 
-    /** Bounds the payloads in memory, and the age of a snapshot. */
+    /** Bounds the payloads in memory, the age of a snapshot, and the schedules that one transaction locks. */
     private static final int BATCH_SIZE = 100;
 
     private static final String READ_ONLY = "25006";
@@ -77,6 +82,9 @@ public final class ScheduleKeeper implements AutoCloseable {
 
     /** The last answer to each declaration. Until it has one, the stored definition may be outdated, and is not advanced. */
     private final Map<String, Adoption> adoptions = new HashMap<>();
+
+    /** The due schedules that await their turn, in order, with the database's time at which a poll found each. */
+    private final Map<String, Instant> backlog = new LinkedHashMap<>();
 
     private final Set<String> failingSchedules = new HashSet<>();
 
@@ -134,6 +142,8 @@ public final class ScheduleKeeper implements AutoCloseable {
             return pause;
         } catch (SQLException e) {
             reachableSinceNanos = nanoTime.getAsLong();
+            // Unlike the wait in the backlog, an outage can make a schedule miss its time.
+            backlog.clear();
             if (READ_ONLY.equals(e.getSQLState()) && pool instanceof HikariDataSource hikari) {
                 // Only a new session reaches the new primary. Workers may not notice, because no command is inserted.
                 hikari.getHikariPoolMXBean().softEvictConnections();
@@ -150,8 +160,9 @@ public final class ScheduleKeeper implements AutoCloseable {
             }
         }
         table.settle(reviews);
-        Instant nextSecond = table.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
-        boolean advancedAll = advanceDue(table, reviews);
+        Instant now = table.now();
+        Instant nextSecond = now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+        boolean advancedAll = advanceDue(table, now, reviews);
         if (reviews) {
             review(table);
         }
@@ -222,24 +233,66 @@ public final class ScheduleKeeper implements AutoCloseable {
         return nanoTime.getAsLong() - reachableSinceNanos >= STEADY_AFTER.toNanos() ? Standing.STEADY : Standing.RECENT;
     }
 
-    /** Visits every due schedule, so that those that wait or fail cannot crowd out others. Returns false if a plan was refused. */
-    private boolean advanceDue(ScheduleTable table, boolean withInvalid) throws SQLException {
+    /**
+     * Gives one time slice to the schedules that have just become due, and one to the backlog. So neither a crowd with
+     * the same time, nor those that wait or fail, can hold up the others. Returns false if a plan was refused.
+     */
+    private boolean advanceDue(ScheduleTable table, Instant now, boolean withInvalid) throws SQLException {
         List<String> due = table.due(adoptions.keySet(), withInvalid);
+        backlog.keySet().retainAll(new HashSet<>(due));
+        List<String> arrivals = new ArrayList<>();
+        for (String name : due) {
+            if (backlog.putIfAbsent(name, now) == null) {
+                arrivals.add(name);
+            }
+        }
+        // The latest first, because a schedule that waits for its command arrives again at every poll.
+        Collections.reverse(arrivals);
+        boolean advancedArrivals = advanceSlice(table, arrivals);
+        return advanceSlice(table, List.copyOf(backlog.keySet())) && advancedArrivals;
+    }
+
+    private boolean advanceSlice(ScheduleTable table, List<String> names) throws SQLException {
+        long endNanos = nanoTime.getAsLong() + TIME_SLICE.toNanos();
         boolean advancedAll = true;
-        for (int from = 0; from < due.size() && !loop.isStopped(); from += BATCH_SIZE) {
-            for (Row row : table.read(due.subList(from, Math.min(due.size(), from + BATCH_SIZE)))) {
+        for (int from = 0; from < names.size() && !loop.isStopped(); from += BATCH_SIZE) {
+            List<String> batch = names.subList(from, Math.min(names.size(), from + BATCH_SIZE));
+            List<Step> steps = new ArrayList<>();
+            for (Row row : table.read(batch)) {
                 try {
-                    advancedAll &= advance(table, row);
-                    failingSchedules.remove(row.definition().name());
+                    plan(table, row).ifPresent(plan -> steps.add(new Step(row, plan)));
                 } catch (SQLException e) {
                     reportOrThrow(table, row.definition().name(), e);
                 }
+            }
+            advancedAll &= steps.isEmpty() || advance(table, steps);
+            batch.forEach(backlog::remove);
+            if (nanoTime.getAsLong() - endNanos >= 0) {
+                break;
             }
         }
         return advancedAll;
     }
 
-    private boolean advance(ScheduleTable table, Row row) throws SQLException {
+    /** Halves a batch that fails, which gets it under a timeout, or finds the schedule that is at fault. */
+    private boolean advance(ScheduleTable table, List<Step> steps) throws SQLException {
+        try {
+            boolean advancedAll = table.advance(steps);
+            steps.forEach(step -> failingSchedules.remove(step.name()));
+            return advancedAll;
+        } catch (SQLException e) {
+            if (steps.size() == 1 || table.connection().isClosed()) {
+                reportOrThrow(table, steps.get(0).name(), e);
+                return true;
+            }
+            int half = steps.size() / 2;
+            boolean advancedFirst = advance(table, steps.subList(0, half));
+            return advance(table, steps.subList(half, steps.size())) && advancedFirst;
+        }
+    }
+
+    /** Returns empty if nothing changes, or if the schedule is invalid, which it records. */
+    private Optional<SchedulePlan> plan(ScheduleTable table, Row row) throws SQLException {
         Schedule schedule;
         try {
             schedule = row.definition().parse();
@@ -252,12 +305,15 @@ public final class ScheduleKeeper implements AutoCloseable {
                         source.name(),
                         SafeText.singleLine(String.valueOf(e.getMessage())));
             }
-            return true;
+            return Optional.empty();
         }
-        SchedulePlan plan = SchedulePlan.of(schedule, row.countedFrom(), row.cursor(), row.pending(), row.readAt());
+        // The wait in the backlog is no miss. The read is the earlier time only if the clock was set back.
+        Instant foundAt = backlog.getOrDefault(schedule.name(), row.readAt());
+        Instant asOf = foundAt.isBefore(row.readAt()) ? foundAt : row.readAt();
+        SchedulePlan plan = SchedulePlan.of(schedule, row.countedFrom(), row.cursor(), row.pending(), asOf);
         boolean changesNothing =
                 !row.rejected() && row.cursor().isPresent() && plan.next().equals(row.cursor());
-        return changesNothing || table.advance(row, plan);
+        return changesNothing ? Optional.empty() : Optional.of(plan);
     }
 
     /** Logs the error of one schedule once. An error of the connection ends the poll. */

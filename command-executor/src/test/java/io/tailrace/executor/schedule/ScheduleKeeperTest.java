@@ -13,9 +13,12 @@ import io.tailrace.postgres.Sessions;
 import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
 /** Tests how schedules become commands, through races, failures and locks. */
@@ -77,12 +80,14 @@ class ScheduleKeeperTest extends KeeperFixture {
                 "tailrace.remove_schedule('report'), tailrace.declare_schedule('report', 'other', '@daily')")) {
             ScheduleTable.Row before = table.read(List.of("report")).get(0);
             select(change);
-            assertThat(table.advance(before, plan)).as(change).isFalse();
+            assertThat(table.advance(List.of(new ScheduleTable.Step(before, plan))))
+                    .as(change)
+                    .isFalse();
         }
 
         ScheduleTable.Row row = table.read(List.of("report")).get(0);
-        assertThat(table.advance(row, plan)).isTrue();
-        assertThat(table.advance(row, plan)).isFalse();
+        assertThat(table.advance(List.of(new ScheduleTable.Step(row, plan)))).isTrue();
+        assertThat(table.advance(List.of(new ScheduleTable.Step(row, plan)))).isFalse();
         assertThat(years()).containsOnlyOnce(1970);
         assertThat(listed("state")).isEqualTo("ENDED");
     }
@@ -104,6 +109,49 @@ class ScheduleKeeperTest extends KeeperFixture {
         assertThat(years()).hasSize(360);
         assertThat(select("count(DISTINCT (command_name, run_at)) FROM tailrace.internal_command"))
                 .isEqualTo("360");
+    }
+
+    @Test
+    void backlogIsAdvancedInBatchesAndDoesNotHoldUpLaterSchedules() throws Exception {
+        declareMany();
+        ScheduleKeeper keeper = slowKeeper();
+        keeper.poll();
+        assertThat(select("count(*) FROM tailrace.internal_command GROUP BY xmin::text"))
+                .isEqualTo("100,100");
+
+        CLIENT.declare(connection, REPORT);
+        stack.execute("UPDATE tailrace.recurring_command SET next_at = '2002-01-01Z' WHERE name = 'report'");
+        keeper.poll();
+        assertThat(years()).contains(2002).hasSize(301);
+        keeper.poll();
+        assertThat(years()).hasSize(311);
+    }
+
+    @Test
+    void waitBehindOtherSchedulesIsNoMiss() throws Exception {
+        declareMany();
+        ScheduleKeeper keeper = slowKeeper();
+        keeper.poll();
+        // Nearly a minute old when that poll found them due, and older by the next.
+        Sql.run(connection, """
+                UPDATE tailrace.recurring_command SET missed = 'skip', next_at = (
+                    SELECT min(created_at) - interval '1 minute' FROM tailrace.internal_command) WHERE isfinite(next_at)""");
+        keeper.poll();
+        keeper.poll();
+
+        assertThat(years()).hasSize(310);
+    }
+
+    private void declareMany() throws SQLException {
+        select("tailrace.declare_schedule('s' || n, 'c', '0 0 0 1 1 ? 2001') FROM generate_series(1, 310) n");
+        makeDue();
+    }
+
+    /** Returns a keeper for which each step takes two seconds. */
+    private ScheduleKeeper slowKeeper() {
+        AtomicLong nanos = new AtomicLong();
+        DataSource pool = Sessions.of(source, SessionPurpose.WORKER).dataSource();
+        return new ScheduleKeeper(source, List.of(), pool, registry, () -> nanos.addAndGet(2_000_000_000L));
     }
 
     @Test

@@ -30,6 +30,12 @@ public final class ScheduleAdmin {
     /** The result of {@link #runNow}, with the new command, or with the one that is {@link Change#PENDING}. */
     public record Started(Change change, Optional<UUID> command) {}
 
+    private static final int MAX_STALLED = 1_000;
+
+    private static final String STALLED = """
+            (SELECT * FROM %s() WHERE state = 'INVALID' OR (state IN ('UNDECLARED', 'NEW', 'ACTIVE')
+                AND coalesce(next_at, counted_from) < read_at - interval '1 minute') LIMIT ?)""";
+
     private final SourceConfig source;
     private final OperatorDatabase reader;
     private final OperatorDatabase writer;
@@ -47,11 +53,32 @@ public final class ScheduleAdmin {
 
     /** Returns the first schedules by name. */
     public List<ScheduleInfo> list(int max) {
-        return select("NULL, ?", max);
+        return select(function("list_schedules") + "(NULL, ?)", max);
     }
 
     public Optional<ScheduleInfo> find(String name) {
-        return select("ARRAY[?::text]", name).stream().findFirst();
+        return select(function("list_schedules") + "(ARRAY[?::text])", name).stream()
+                .findFirst();
+    }
+
+    /**
+     * Returns the schedules that are invalid, or have been due for over a minute without an earlier command to wait for.
+     * Returns none if the schema has no schedules yet, or the role may not list them.
+     */
+    public List<ScheduleInfo> stalled() {
+        String mayList = "SELECT has_function_privilege(to_regprocedure(?), 'EXECUTE')"
+                + " AND has_function_privilege(to_regprocedure(?), 'EXECUTE')";
+        String schedules = function("list_schedules");
+        if (!reader.call(
+                "listing schedules",
+                connection -> Sql.isTrue(
+                        connection,
+                        mayList,
+                        schedules + "(text[], integer)",
+                        function("list_occurrences") + "(text, integer)"))) {
+            return List.of();
+        }
+        return select(STALLED.formatted(schedules), MAX_STALLED);
     }
 
     /** Returns the latest occurrences, newest first. */
@@ -82,9 +109,9 @@ public final class ScheduleAdmin {
         return query(writer, "running a schedule", sql, started, name).get(0);
     }
 
-    private List<ScheduleInfo> select(String arguments, Object parameter) {
-        String sql = "SELECT %s, o.* FROM %s(%s) s LEFT JOIN %s(s.name, 1) o ON true ORDER BY s.name"
-                .formatted(ScheduleSql.COLUMNS, function("list_schedules"), arguments, function("list_occurrences"));
+    private List<ScheduleInfo> select(String schedules, Object parameter) {
+        String sql = "SELECT %s, o.* FROM %s s LEFT JOIN %s(s.name, 1) o ON true ORDER BY s.name"
+                .formatted(ScheduleSql.COLUMNS, schedules, function("list_occurrences"));
         return query(reader, "listing schedules", sql, ScheduleAdmin::schedule, parameter);
     }
 

@@ -50,6 +50,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         STILL_READING(Level.UNKNOWN),
         PART_WAITING(Level.WARNING),
         PART_BEHIND(Level.WARNING),
+        SCHEDULE_STALLED(Level.WARNING),
         KEYS_RETRYING(Level.WARNING),
         DEAD_LETTERS(Level.WARNING),
         COMMANDS_LATE(Level.WARNING),
@@ -82,6 +83,8 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         record Pauses() implements Target {}
 
         record Commands(SourceConfig source, String name) implements Target {}
+
+        record Schedule(SourceConfig source, String name) implements Target {}
 
         record DeadLetters(String channel) implements Target {}
 

@@ -13,6 +13,8 @@ import io.tailrace.operations.history.HistoryReader;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.progress.KafkaWatch;
 import io.tailrace.operations.replay.DeadLetterAdmin;
+import io.tailrace.operations.schedule.ScheduleAdmin;
+import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.operations.status.StatusCollector.SourceStatus;
 import io.tailrace.operations.status.StatusCollector.StatusReport;
@@ -98,6 +100,11 @@ public final class DirectReadings implements Readings {
         return attempt(
                 status(source).errors().get(StatusCollector.COMMANDS),
                 new PendingCommands(source, new OperatorDatabase(source), SCAN_LIMIT)::countByName);
+    }
+
+    @Override
+    public Reading<List<ScheduleInfo>> stalledSchedules(SourceConfig source) {
+        return fromDatabase(source, new ScheduleAdmin(source)::stalled);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.operations.trace.WaitingKey;
 import java.util.List;
@@ -34,6 +35,8 @@ public interface Readings {
     Reading<Map<String, List<PauseAdmin.Pause>>> pauses(SourceConfig source);
 
     Reading<PendingCommands.Scan<PendingCommands.NameCounts>> commands(SourceConfig source);
+
+    Reading<List<ScheduleInfo>> stalledSchedules(SourceConfig source);
 
     /** The problems of the moved tables, each with its remedy. */
     Reading<List<String>> movedTables(SourceConfig source);

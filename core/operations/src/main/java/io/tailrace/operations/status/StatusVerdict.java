@@ -139,6 +139,9 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             String suffix = FlowReport.suffix(config, source);
             take(database(source), "The pauses", readings.pauses(source))
                     .ifPresent(pauses -> concerns.addAll(RowConcerns.ofPauses(pauses, suffix)));
+            take(database(source), "The schedules", readings.stalledSchedules(source))
+                    .orElse(List.of())
+                    .forEach(schedule -> concerns.add(ScheduleConcerns.ofStalled(source, schedule, suffix)));
             take(database(source), "The moved tables", readings.movedTables(source))
                     .orElse(List.of())
                     .forEach(problem -> concerns.add(

@@ -61,5 +61,21 @@ class ScheduleAdminTest {
 
         stack.execute("DROP FUNCTION tailrace.list_schedules");
         assertThatThrownBy(() -> admin.list(1)).hasMessageContaining("tailrace db migrate");
+        assertThat(admin.stalled()).isEmpty();
+    }
+
+    @Test
+    void findsSchedulesThatInsertNothing(Stack stack) throws Exception {
+        ScheduleAdmin admin = new ScheduleAdmin(TableFixture.on(stack).config.source());
+        String update = "UPDATE tailrace.recurring_command SET ";
+        stack.execute(
+                "SELECT tailrace.declare_schedule(n, 'a', '@daily') FROM unnest('{due,invalid,later,paused,undeclared,waiting}'::text[]) n",
+                "SELECT tailrace.pause_schedule('paused'), tailrace.run_schedule_now('waiting')",
+                update + "next_at = '2001-01-01'",
+                update + "next_at = '2099-01-01' WHERE name = 'later'",
+                update + "next_at = NULL, problem = 'unknown zone' WHERE name = 'invalid'",
+                update + "declared_by = 'executor', confirmed_at = '2001-01-01' WHERE name = 'undeclared'");
+
+        assertThat(admin.stalled()).extracting(ScheduleInfo::name).containsExactly("due", "invalid", "undeclared");
     }
 }

@@ -11,6 +11,7 @@ import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.operations.trace.RowProgress;
 import io.tailrace.operations.trace.RowProgress.State;
@@ -44,6 +45,7 @@ class StatusVerdictTest {
                 "tableKeys",
                 "pauses",
                 "commands",
+                "schedules",
                 "movedTables"
             })
     void allIsWellOnlyIfEverythingWasRead(String read) {
@@ -80,6 +82,27 @@ class StatusVerdictTest {
                         "Key c is blocked by retries");
         assertThat(verdict().headline().command()).contains("--create --topic orders ");
         assertThat(verdict().others().get(0).command()).isEqualTo("tailrace trace account-7");
+    }
+
+    @Test
+    void namesAnInvalidScheduleWithItsCause() {
+        shop.schedules = List.of(new ScheduleInfo(
+                "digest",
+                "mail.digest",
+                "@daily",
+                Optional.empty(),
+                ScheduleInfo.State.INVALID,
+                "sql",
+                Optional.of("unknown zone"),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Duration.ZERO,
+                0));
+
+        assertThat(titles()).containsExactly("Schedule digest does not run");
+        assertThat(verdict().headline().remedy()).contains("unknown zone");
     }
 
     @Test
@@ -154,6 +177,7 @@ class StatusVerdictTest {
         boolean isSlotActive = true;
         boolean isScanComplete = true;
         List<WaitingKey> keys = List.of();
+        List<ScheduleInfo> schedules = List.of();
 
         private <T> Reading<T> read(String name, T value) {
             return name.equals(unread) ? new Reading<>(Optional.empty(), error) : Reading.of(value);
@@ -216,6 +240,11 @@ class StatusVerdictTest {
         @Override
         public Reading<PendingCommands.Scan<PendingCommands.NameCounts>> commands(SourceConfig source) {
             return read("commands", new PendingCommands.Scan<>(List.of(), isScanComplete, Duration.ZERO));
+        }
+
+        @Override
+        public Reading<List<ScheduleInfo>> stalledSchedules(SourceConfig source) {
+            return read("schedules", schedules);
         }
 
         @Override

@@ -14,6 +14,8 @@ import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.operations.schedule.ScheduleAdmin;
+import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.status.Reading;
 import io.tailrace.operations.status.Readings;
 import io.tailrace.operations.status.StatusCollector;
@@ -85,6 +87,12 @@ record CachedReadings(TailraceConfig config, Backend backend, RowPages rows, Vis
     @Override
     public Reading<PendingCommands.Scan<PendingCommands.NameCounts>> commands(SourceConfig source) {
         return current(CommandPages.counts(backend, source), Pace.TABLE_SCAN);
+    }
+
+    @Override
+    public Reading<List<ScheduleInfo>> stalledSchedules(SourceConfig source) {
+        ScheduleAdmin admin = new ScheduleAdmin(source, backend.database(source));
+        return current(backend.fromDatabase(source, List.of("stalled schedules"), admin::stalled), Pace.DATABASE);
     }
 
     @Override

@@ -96,6 +96,11 @@ public final class FlowPage {
                             commands.source(), backend.config().sources().size() > 1),
                     commands.name());
         }
+        if (target instanceof Target.Schedule schedule) {
+            SourceChoice source = new SourceChoice(
+                    schedule.source(), backend.config().sources().size() > 1);
+            return Ui.link(label, "schedule", source.with(Map.of("name", schedule.name())));
+        }
         if (target instanceof Target.DeadLetters letters) {
             return Ui.link(label, "dead-letters", Map.of("channel", letters.channel()));
         }

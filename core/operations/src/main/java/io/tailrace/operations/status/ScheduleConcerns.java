@@ -1,0 +1,28 @@
+package io.tailrace.operations.status;
+
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.operations.schedule.ScheduleInfo;
+import io.tailrace.operations.status.Concern.Kind;
+import io.tailrace.operations.status.Concern.Line;
+import io.tailrace.operations.status.Concern.Target;
+
+/** Explains why a schedule inserts no commands. No backlog shows that, because there is no row yet. */
+final class ScheduleConcerns {
+
+    private ScheduleConcerns() {}
+
+    /** @param suffix names the source, if there are several */
+    static Concern ofStalled(SourceConfig source, ScheduleInfo schedule, String suffix) {
+        String remedy = switch (schedule.state()) {
+            case INVALID ->
+                "It is invalid: %s. Declare it again, corrected."
+                        .formatted(SafeText.singleLine(schedule.problem().orElse("")));
+            case UNDECLARED -> "No running executor declares it. Start its executor, or remove the schedule.";
+            default -> "It has been due for over a minute. If an executor runs, its log has the cause.";
+        };
+        Target target = new Target.Schedule(source, schedule.name());
+        return Concern.of(
+                Kind.SCHEDULE_STALLED, Line.of("Schedule ", schedule.name(), suffix + " does not run", target), remedy);
+    }
+}
