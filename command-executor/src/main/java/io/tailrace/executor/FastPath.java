@@ -210,7 +210,8 @@ public final class FastPath implements AutoCloseable {
         if (!subscribed || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
         }
-        if (pauseTable.isPaused(pauses, eventName) || limits.isLimited(eventName)) {
+        if (pauseTable.isPaused(pauses, eventName, event.content().origin().tenantId())
+                || limits.isLimited(eventName)) {
             return withOutcome(id, Outcome.WAITING);
         }
         ConnectionCallback<Dispatched> run = connection -> {

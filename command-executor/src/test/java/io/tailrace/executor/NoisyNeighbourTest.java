@@ -86,7 +86,7 @@ class NoisyNeighbourTest {
     }
 
     @Test
-    void timeoutsOpenBreakerUnlessOneTenantCausesThem(Stack stack) throws Exception {
+    void timeoutsOfOneTenantOpenOnlyItsOwnBreaker(Stack stack) throws Exception {
         try (StubHttpServer receiver = new StubHttpServer(number -> exchange -> released.await())) {
             Duration second = Duration.ofSeconds(1);
             WebhookConfig hook = new WebhookConfig(Secret.of(receiver.url()), second, second, second, true, Map.of());
@@ -98,12 +98,11 @@ class NoisyNeighbourTest {
                         EffectHandlers.handler("report", command -> hang()));
                 send(shop, "call", 12, "NULL");
                 send(shop, "export", 12, "'one'");
-                shop.awaitCount(
-                        "SELECT sum(attempts) FROM tailrace.internal_command WHERE command_name = 'export'", 12);
+                shop.awaitCount(BROKEN + " AND name = 'export@one'", 1);
                 send(shop, "report", 12, "n::text");
 
                 shop.awaitCount(BROKEN + " AND name IN ('call', 'report')", 2);
-                assertThat(shop.count(BROKEN)).isEqualTo(2);
+                assertThat(shop.count(BROKEN)).isEqualTo(3);
             }
         }
     }

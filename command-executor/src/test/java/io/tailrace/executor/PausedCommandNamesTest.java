@@ -107,7 +107,7 @@ class PausedCommandNamesTest {
     @Tag("ci")
     void failedPauseWriteDoesNotAffectOtherNames(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            stack.execute("ALTER TABLE tailrace.pause ADD CHECK (name <> 'bill')");
+            stack.execute("ALTER TABLE tailrace.pause ADD CHECK (name <> 'bill@acme')");
             CommandHandler down = new CommandHandler() {
                 @Override
                 public Set<String> names() {
@@ -140,7 +140,7 @@ class PausedCommandNamesTest {
             for (int n = 0; n < 10; n++) {
                 shop.sendDue("mail", "m-" + n);
             }
-            shop.awaitCount("SELECT count(*) FROM tailrace.pause WHERE name = 'mail' AND kind = 'broken'", 1);
+            shop.awaitCount("SELECT count(*) FROM tailrace.pause WHERE name = 'mail@acme' AND kind = 'broken'", 1);
         }
     }
 
@@ -227,7 +227,7 @@ class PausedCommandNamesTest {
     }
 
     @Test
-    void circuitBreakerPausesNameUntilProbeSucceeds(Stack stack) throws Exception {
+    void circuitBreakerPausesTenantUntilProbeSucceeds(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicBoolean down = new AtomicBoolean(true);
             AtomicInteger runs = new AtomicInteger();
@@ -237,17 +237,22 @@ class PausedCommandNamesTest {
                 probes.add(command.id());
                 return down.get() ? Result.unavailable("carrier", Duration.ofSeconds(1)) : Result.success();
             });
-            shop.executor(shop.config, new SimpleMeterRegistry(), Handlers.of(ship));
+            SimpleMeterRegistry meters = new SimpleMeterRegistry();
+            shop.executor(shop.config, meters, Handlers.of(ship));
             for (int n = 0; n < 10; n++) {
                 shop.sendDue("ship", "o-" + n);
             }
             shop.awaitCount(
-                    "SELECT count(*) FROM tailrace.pause WHERE name = 'ship' AND kind = 'broken'"
+                    "SELECT count(*) FROM tailrace.pause WHERE name = 'ship@acme' AND kind = 'broken'"
                             + " AND note = 'carrier is unavailable'",
                     1);
             assertThat(runs.get()).isEqualTo(10);
-            // While the breaker is open, only probes run, one at a time.
-            probes.clear();
+            shop.awaitUntil(() -> meters.get("tailrace.executor.paused.names")
+                            .tag("kind", "broken")
+                            .gauge()
+                            .value()
+                    == 1);
+            // While the breaker is open, a row that fails waits until it is the probe.
             List<UUID> waiting = new ArrayList<>();
             for (int n = 0; n < 5; n++) {
                 waiting.add(shop.sendDue("ship", "p-" + n));
@@ -255,11 +260,12 @@ class PausedCommandNamesTest {
             for (UUID id : waiting) {
                 shop.repliesTo(id, 1);
             }
+            probes.clear();
             UUID probe = awaitProbe(shop);
             dispatch(shop, probe);
             // The probe fails and is paused again without using an attempt.
             shop.awaitUntil(() -> probes.contains(probe));
-            shop.awaitUntil(() -> "ship".equals(shop.row(probe).get("hold")));
+            shop.awaitUntil(() -> "ship@acme".equals(shop.row(probe).get("hold")));
             assertThat(shop.row(probe)).containsEntry("attempts", "0");
 
             down.set(false);
@@ -267,7 +273,7 @@ class PausedCommandNamesTest {
             dispatch(shop, next);
             shop.awaitStatus(next, "COMPLETED");
             shop.awaitCount("SELECT count(*) FROM tailrace.pause", 0);
-            shop.awaitCount(COUNT_PAUSED, 0);
+            shop.awaitCount("SELECT count(hold) FROM tailrace.internal_command", 0);
             for (UUID id : waiting) {
                 if (!id.equals(next)) {
                     dispatch(shop, id);

@@ -3,6 +3,7 @@ package io.tailrace.executor.claim;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.postgres.Sql;
@@ -10,6 +11,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -49,23 +51,43 @@ public final class PauseTable {
         return read(connection, "held_names(?)", channel);
     }
 
-    /** The pause that applies to a name. An operator's pattern comes before a circuit breaker, whose probe would run. */
-    public Optional<AppliedPause> find(Connection connection, String name) throws SQLException {
-        Map<String, PauseEntry> names =
-                read(connection, "held_names(?) WHERE name = ? OR strpos(name, '*') > 0", channel, name);
-        PauseEntry own = names.get(name);
-        String paused = own != null && own.kind() == PauseKind.PAUSED
-                ? name
-                : patternOf(names, name).orElse(name);
+    /**
+     * The pauses by operators and circuit breakers that apply to a row. An operator's comes alone, because it must also
+     * stop probes.
+     *
+     * @param scopes the pauses that the row's breakers would have, including its name; the result keeps their order
+     */
+    public List<AppliedPause> find(Connection connection, String name, List<String> scopes) throws SQLException {
+        Map<String, PauseEntry> names = read(
+                connection,
+                "held_names(?) WHERE kind <> 'missing' AND (name = ANY (?) OR strpos(name, '*') > 0)",
+                channel,
+                connection.createArrayOf("text", scopes.toArray()));
+        List<AppliedPause> own = scopes.stream()
+                .flatMap(scope -> applied(names, scope, scope).stream())
+                .toList();
         // The functions for events know the pause of a whole subscription, so its rows keep their own names.
-        boolean wholeSubscription = !channel.equals(Topics.COMMANDS) && paused.equals(RoutePattern.ALL);
-        return Optional.ofNullable(names.get(paused))
-                .map(entry -> new AppliedPause(wholeSubscription ? name : paused, entry));
+        boolean isSubscription = !channel.equals(Topics.COMMANDS);
+        return own.stream()
+                .filter(pause -> pause.entry().kind() == PauseKind.PAUSED)
+                .findFirst()
+                .or(() -> patternOf(names, name)
+                        .flatMap(pattern -> applied(
+                                names, pattern, isSubscription && pattern.equals(RoutePattern.ALL) ? name : pattern)))
+                .map(List::of)
+                .orElse(own);
     }
 
-    /** Whether one of these pauses applies to a name. */
-    public boolean isPaused(Map<String, PauseEntry> names, String name) {
-        return names.containsKey(name) || isPausedByPattern(names, name);
+    private static Optional<AppliedPause> applied(Map<String, PauseEntry> names, String pause, String hold) {
+        return Optional.ofNullable(names.get(pause)).map(entry -> new AppliedPause(hold, entry));
+    }
+
+    /** Whether one of these pauses applies to the rows of a name and tenant. */
+    public boolean isPaused(Map<String, PauseEntry> names, String name, @Nullable String tenant) {
+        return !names.isEmpty()
+                && (names.containsKey(name)
+                        || names.containsKey(new BreakerScope(name, tenant).text())
+                        || isPausedByPattern(names, name));
     }
 
     /** Whether an operator has paused a pattern that matches the name. */

@@ -35,9 +35,13 @@ public sealed interface RowDecision {
     /**
      * Run the handler.
      *
-     * @param probe whether the run tests an open circuit breaker
+     * @param probed the pause of the open circuit breaker whose probe this is, or null
      */
-    record RunHandler(CommandHandler handler, boolean probe) implements RowDecision {}
+    record RunHandler(CommandHandler handler, @Nullable String probed) implements RowDecision {
+        public boolean probe() {
+            return probed != null;
+        }
+    }
 
     /** Run nothing, and report the state that the claim found. */
     record Report() implements RowDecision {}

@@ -1,45 +1,157 @@
 package io.tailrace.executor.pause;
 
+import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Counts consecutive timeouts and "unavailable" results of one command or event name and decides when to pause it. A
- * success resets the count. An ordinary failure does not, because a dependency that is down may cause those too.
- * Thread-safe.
+ * What one executor knows about the failures of a name, or of one of its tenants. It decides when the breaker opens, and
+ * which rows still run as trials. Whether it is open stands in the {@code pause} table.
+ *
+ * <p>A <em>member</em> is what may itself be at fault: a tenant, a key, or a row without either. It fails <em>alone</em>
+ * if another has succeeded since it began to fail. Times are nanoseconds of a monotonic clock. Thread-safe.
  */
 final class CircuitBreaker {
 
-    static final int OPEN_THRESHOLD = 10;
+    private static final int OPEN_THRESHOLD = 10;
+    private static final int MIN_MEMBERS = 3;
+    private static final int MAX_MEMBERS = 10_000;
 
-    /** Several keys must be affected, because a single key may itself be at fault. */
-    static final int MIN_KEYS = 3;
+    /** Failed trials spend this allowance, and time restores it. Successful ones are free. */
+    private static final long ALLOWANCE = Duration.ofSeconds(100).toNanos();
 
-    private int consecutive;
+    private static final long CALL_COST = Duration.ofSeconds(1).toNanos();
+    private static final long ATTEMPT_COST = Duration.ofSeconds(10).toNanos();
 
-    /** Holds at most {@link #MIN_KEYS} keys. */
-    private final Set<String> keys = new HashSet<>();
+    /** Runs that were under way can overdraw the allowance. */
+    private static final long MAX_SPENT = ALLOWANCE + Duration.ofMinutes(1).toNanos();
 
-    /**
-     * Counts one "unavailable" result.
-     *
-     * @param key what may itself be at fault, such as the row's ordering key
-     * @return whether the breaker opens, which also resets the count
-     */
-    synchronized boolean recordUnavailable(String key) {
-        consecutive++;
-        if (keys.size() < MIN_KEYS) {
-            keys.add(key);
+    /** For this long a success shows that the dependency is up. */
+    private static final long SUCCESS_VALIDITY = Duration.ofMinutes(1).toNanos();
+
+    private static final long MEMBER_EXPIRY = Duration.ofMinutes(10).toNanos();
+
+    /** Frees the place of a trial that never reports, because a limit parked it or its partition moved. */
+    private static final long TRIAL_EXPIRY = Duration.ofMinutes(2).toNanos();
+
+    /** @param successesBefore the count of successes at its first failure */
+    private record Failing(long successesBefore, long lastAt) {}
+
+    private record Trial(UUID row, long startedAt) {}
+
+    /** Least recently failed first. */
+    private final Map<String, Failing> failing = new LinkedHashMap<>() {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Failing> eldest) {
+            return size() > MAX_MEMBERS;
         }
-        if (consecutive < OPEN_THRESHOLD || keys.size() < MIN_KEYS) {
+    };
+
+    /** Holds at most {@link #MIN_MEMBERS} members. */
+    private final Set<String> streakMembers = new HashSet<>();
+
+    private int streak;
+    private long successes;
+    private long upUntil;
+    private int failingAlone;
+    private long allowanceWholeAt;
+    private boolean hangs;
+    private @Nullable Trial soleTrial;
+
+    CircuitBreaker(long now) {
+        upUntil = now;
+        allowanceWholeAt = now;
+    }
+
+    /** Counts an outage or a timeout while the breaker is closed. Returns whether it opens. */
+    synchronized boolean count(String member, FailureKind kind, long now) {
+        boolean isUp = upUntil - now > 0;
+        if (remember(member, kind, now) && isUp) {
             return false;
         }
-        reset();
+        streak++;
+        if (streakMembers.size() < MIN_MEMBERS) {
+            streakMembers.add(member);
+        }
+        if (streak < Math.max(OPEN_THRESHOLD, isUp ? failingAlone : 0) || streakMembers.size() < MIN_MEMBERS) {
+            return false;
+        }
+        endStreak();
         return true;
     }
 
-    synchronized void reset() {
-        consecutive = 0;
-        keys.clear();
+    /** Decides whether a row runs as a trial while the breaker is open. The same row may ask again before it runs. */
+    synchronized boolean admits(String member, UUID row, boolean rowHasFailed, long now) {
+        if (failing.containsKey(member)) {
+            // A tenant's other keys may be healthy. But it must leave something for the other tenants.
+            return !rowHasFailed && !hangs && spent(now) < ALLOWANCE / 2;
+        }
+        if (!hangs) {
+            return spent(now) < ALLOWANCE;
+        }
+        if (soleTrial == null || now - soleTrial.startedAt() > TRIAL_EXPIRY) {
+            soleTrial = new Trial(row, now);
+        }
+        return soleTrial.row().equals(row);
+    }
+
+    /** Records a run that did not succeed while the breaker was open. */
+    synchronized void charge(String member, UUID row, FailureKind kind, long now) {
+        if (kind.suggestsOutage()) {
+            remember(member, kind, now);
+        } else {
+            hangs = false;
+        }
+        if (soleTrial != null && soleTrial.row().equals(row)) {
+            soleTrial = null;
+        }
+        long cost = kind.usesAttempt() ? ATTEMPT_COST : CALL_COST;
+        allowanceWholeAt = now + Math.min(MAX_SPENT, spent(now) + cost);
+    }
+
+    /** @param member null if another executor or an operator has closed the breaker */
+    synchronized void recordSuccess(@Nullable String member, long now) {
+        if (failing.containsKey(member)) {
+            // Its trouble has passed, so that of the others is probably not their own either.
+            failing.clear();
+        }
+        successes++;
+        upUntil = now + SUCCESS_VALIDITY;
+        failingAlone = failing.size();
+        allowanceWholeAt = now;
+        hangs = false;
+        soleTrial = null;
+        endStreak();
+    }
+
+    /** Forgets the members that have not failed for long. Returns whether nothing is left to remember. */
+    synchronized boolean expire(long now) {
+        var oldestFirst = failing.values().iterator();
+        while (oldestFirst.hasNext() && now - oldestFirst.next().lastAt() > MEMBER_EXPIRY) {
+            oldestFirst.remove();
+        }
+        return failing.isEmpty() && spent(now) == 0;
+    }
+
+    /** Notes that a member fails. Returns whether it fails alone. */
+    synchronized boolean remember(String member, FailureKind kind, long now) {
+        Failing before = failing.remove(member);
+        Failing entry = new Failing(before == null ? successes : before.successesBefore(), now);
+        failing.put(member, entry);
+        hangs = kind == FailureKind.TIMEOUT;
+        return entry.successesBefore() < successes;
+    }
+
+    private long spent(long now) {
+        return Math.max(0, allowanceWholeAt - now);
+    }
+
+    private void endStreak() {
+        streak = 0;
+        streakMembers.clear();
     }
 }

@@ -5,6 +5,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.PauseTable;
@@ -13,18 +14,19 @@ import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.pause.CircuitBreakers.Row;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -55,20 +57,8 @@ public final class PauseManager implements AutoCloseable {
     /** The number of rows dispatched per transaction. */
     private static final int DISPATCH_BATCH_SIZE = 1_000;
 
-    private static final Duration MIN_PROBE_DELAY = Duration.ofSeconds(1);
-
-    private static final Duration MAX_PROBE_DELAY = Duration.ofMinutes(5);
-
-    /** The delay after a probe's ordinary failure, which does not show whether the dependency is available. */
-    public static final Duration FAILED_PROBE_DELAY = Duration.ofSeconds(10);
-
     /** A probe is abandoned if it has no result this long after the handler timeout. */
     private static final Duration PROBE_LEASE_MARGIN = Duration.ofSeconds(60);
-
-    /** How long a run's outcome stays valid. A concurrent pause reaches the cache within this time. */
-    private static final Duration RECENT_RUN_TTL = Duration.ofSeconds(5);
-
-    private static final int MAX_RECENT_RUNS = 1_000;
 
     private final DataSource pool;
     private final PauseTable table;
@@ -77,21 +67,11 @@ public final class PauseManager implements AutoCloseable {
     private final String logSubject;
     private final ScheduledExecutorService timer = Daemons.timer("tailrace-executor-pauses", 1);
 
-    /** Only names with a handler have one, which bounds their number. */
-    private final Map<String, CircuitBreaker> breakers = new ConcurrentHashMap<>();
+    private final CircuitBreakers breakers = new CircuitBreakers(System::nanoTime);
+    private final BreakerPauses breakerPauses;
 
     /** Names resumed because this executor has their handler. Used only by the timer thread. */
     private final Map<String, ResumeBackoff> resumeBackoffs = new HashMap<>();
-
-    /** Outcomes of runs that may have been probes, oldest first. Guarded by itself. */
-    private final Map<UUID, RecentRun> recentRuns = new LinkedHashMap<>() {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<UUID, RecentRun> eldest) {
-            return size() > MAX_RECENT_RUNS;
-        }
-    };
-
-    private record RecentRun(String name, boolean success, long atNanos) {}
 
     private final PauseUpdates updates = new PauseUpdates();
 
@@ -116,6 +96,7 @@ public final class PauseManager implements AutoCloseable {
         this.handled = handled;
         this.config = config.executor();
         this.logSubject = channel.equals(Topics.COMMANDS) ? "Commands" : "Events of " + channel;
+        this.breakerPauses = new BreakerPauses(breakers, table, this::cached, this::enqueue, logSubject);
         metrics.registerPauses(this::kindsByName);
     }
 
@@ -124,7 +105,7 @@ public final class PauseManager implements AutoCloseable {
     }
 
     /**
-     * Decides whether a claimed row runs, runs as a probe, or waits until its name is resumed.
+     * Decides whether a claimed row runs, runs as a probe, or waits until a pause ends.
      *
      * @return empty if the row's handler is missing or switched off
      */
@@ -136,15 +117,24 @@ public final class PauseManager implements AutoCloseable {
             // A row may arrive before the first poll.
             names = updateCache(table.readAll(connection));
         }
-        Optional<AppliedPause> applied = table.isPaused(names, name) ? table.find(connection, name) : Optional.empty();
-        PauseEntry pause = applied.map(AppliedPause::entry).orElse(null);
-        boolean paused = pause != null && pause.kind() != PauseKind.MISSING;
-        boolean probe =
-                pause != null && pause.kind() == PauseKind.BROKEN && claim.id().equals(pause.probe());
-        if (handler.isPresent() && config.switchedOffReason(name).isEmpty() && (probe || !paused)) {
-            return Optional.of(new RowDecision.RunHandler(handler.get(), probe));
+        Optional<CommandHandler> enabled =
+                handler.filter(any -> config.switchedOffReason(name).isEmpty());
+        Row row = Row.of(claim);
+        List<String> open = new ArrayList<>();
+        if (table.isPaused(names, name, row.tenant())) {
+            for (AppliedPause pause : table.find(connection, name, row.scopes())) {
+                if (pause.entry().kind() == PauseKind.PAUSED || enabled.isEmpty()) {
+                    return Optional.of(new RowDecision.Pause(pause.hold(), null));
+                }
+                if (claim.id().equals(pause.entry().probe())) {
+                    return Optional.of(new RowDecision.RunHandler(enabled.get(), pause.hold()));
+                }
+                open.add(pause.hold());
+            }
         }
-        return paused ? applied.map(each -> new RowDecision.Pause(each.hold(), null)) : Optional.empty();
+        return open.isEmpty() || breakers.admits(row, open)
+                ? enabled.map(found -> new RowDecision.RunHandler(found, null))
+                : Optional.of(new RowDecision.Pause(open.get(0), null));
     }
 
     /** Pauses a name that has no handler, in the transaction of a claim. */
@@ -164,67 +154,20 @@ public final class PauseManager implements AutoCloseable {
                 : name + " is switched off" + (off.isBlank() ? "" : ": " + off);
     }
 
-    /** A handler timed out or reported an unavailable dependency. See {@link CircuitBreaker} for {@code key}. */
-    public void onUnavailable(Claim claim, String key, String reason, Duration retryAfter, boolean probe) {
-        recordPossibleProbe(claim, probe, false);
-        String name = claim.name();
-        Duration probeDelay = clampProbeDelay(retryAfter);
-        if (probe) {
-            enqueue(connection -> table.postponeProbe(connection, name, probeDelay));
-        } else if (breakers.computeIfAbsent(name, any -> new CircuitBreaker()).recordUnavailable(key)) {
-            enqueue(connection -> {
-                if (table.pause(connection, name, PauseKind.BROKEN, reason, probeDelay)) {
-                    LOG.warn(
-                            "{} with this name are paused until a trial run of their handler succeeds;"
-                                    + " a dependency is unavailable: name={} because={}, {} times in a row",
-                            logSubject,
-                            SafeText.of(name),
-                            SafeText.singleLine(reason),
-                            CircuitBreaker.OPEN_THRESHOLD);
-                }
-            });
-        }
-    }
-
-    /** Whether the last poll found no pause of this name, and the name is not switched off. */
-    public boolean isKnownToRun(String name) {
+    /** Whether the last poll found no pause of this name and tenant, and the name is not switched off. */
+    public boolean isKnownToRun(String name, @Nullable String tenant) {
         Map<String, PauseEntry> names = cache;
         return names != null
-                && !table.isPaused(names, name)
+                && !table.isPaused(names, name, tenant)
                 && config.switchedOffReason(name).isEmpty();
     }
 
-    /** A handler succeeded, or failed for another reason than an unavailable dependency. */
-    public void onResult(Claim claim, boolean probe, boolean success) {
-        recordPossibleProbe(claim, probe, success);
-        CircuitBreaker breaker = breakers.get(claim.name());
-        if (success && breaker != null) {
-            breaker.reset();
-        }
-        if (probe) {
-            enqueue(connection -> applyProbe(connection, claim.name(), success));
-        }
+    public BreakerPauses breakers() {
+        return breakerPauses;
     }
 
-    private void applyProbe(Connection connection, String name, boolean success) throws SQLException {
-        if (!success) {
-            table.postponeProbe(connection, name, FAILED_PROBE_DELAY);
-        } else if (table.resume(connection, name, PauseKind.BROKEN)) {
-            LOG.info(
-                    "{} with this name are resumed after a successful trial run of their handler: name={}",
-                    logSubject,
-                    SafeText.of(name));
-        }
-    }
-
-    /** A row that was stamped before may be the probe of a pause that this executor has not read yet. */
-    private void recordPossibleProbe(Claim claim, boolean probe, boolean success) {
-        if (!probe && claim.request().revision() > 0) {
-            synchronized (recentRuns) {
-                recentRuns.remove(claim.id());
-                recentRuns.put(claim.id(), new RecentRun(claim.name(), success, System.nanoTime()));
-            }
-        }
+    private Map<String, PauseEntry> cached() {
+        return Objects.requireNonNullElse(cache, Map.of());
     }
 
     /** Waits up to a second for pending updates to be written. */
@@ -245,7 +188,7 @@ public final class PauseManager implements AutoCloseable {
 
     /** Whether a row without a handler waits for a deployment that has one. */
     public boolean mayWait(String name) {
-        Map<String, PauseEntry> names = Objects.requireNonNullElse(cache, Map.of());
+        Map<String, PauseEntry> names = cached();
         return waitsWithoutLimit(name) || !(config.missingHandlerTimeout().isZero() || hasTimedOut(names.get(name)));
     }
 
@@ -259,21 +202,20 @@ public final class PauseManager implements AutoCloseable {
     }
 
     private Map<String, PauseKind> kindsByName() {
-        Map<String, PauseEntry> names = Objects.requireNonNullElse(cache, Map.of());
+        Map<String, PauseEntry> names = cached();
         Map<String, PauseKind> kinds = new HashMap<>();
         names.forEach((name, pause) -> kinds.put(name, pause.kind()));
         return kinds;
     }
 
-    private static Duration clampProbeDelay(Duration wait) {
-        return wait.compareTo(MIN_PROBE_DELAY) < 0
-                ? MIN_PROBE_DELAY
-                : wait.compareTo(MAX_PROBE_DELAY) > 0 ? MAX_PROBE_DELAY : wait;
-    }
-
     private void enqueue(PauseUpdates.Update update) {
-        updates.add(update);
-        timer.execute(this::poll);
+        if (updates.add(update)) {
+            timer.execute(() -> {
+                if (!updates.isEmpty()) {
+                    poll();
+                }
+            });
+        }
     }
 
     private void poll() {
@@ -311,8 +253,9 @@ public final class PauseManager implements AutoCloseable {
         updates.write(connection);
         Map<String, PauseEntry> names = updateCache(table.readAll(connection));
         connection.commit();
-        for (Map.Entry<String, PauseEntry> name : names.entrySet()) {
-            resumeOrProbe(connection, name.getKey(), name.getValue(), table.isPausedByPattern(names, name.getKey()));
+        breakers.expire();
+        for (Map.Entry<String, PauseEntry> pause : names.entrySet()) {
+            resumeOrProbe(connection, pause.getKey(), pause.getValue(), names);
         }
         int dispatched;
         do {
@@ -321,23 +264,31 @@ public final class PauseManager implements AutoCloseable {
         } while (dispatched == DISPATCH_BATCH_SIZE && !timer.isShutdown());
     }
 
-    /** @param pausedByPattern if true, no probe is sent because it could not run */
-    private void resumeOrProbe(Connection connection, String name, PauseEntry pause, boolean pausedByPattern)
+    private void resumeOrProbe(Connection connection, String name, PauseEntry pause, Map<String, PauseEntry> names)
             throws SQLException {
         if (pause.kind() == PauseKind.MISSING && hasEnabledHandler(name)) {
             resumeWithBackoff(connection, name);
         } else if (hasTimedOut(pause) && !waitsWithoutLimit(name)) {
             dispatchTimedOut(connection, name);
         } else if (pause.kind() == PauseKind.BROKEN && pause.probe() != null) {
-            applyEarlyProbe(connection, name, pause.probe());
+            breakerPauses.applyEarlyProbe(connection, name, pause.probe());
         }
-        if (pause.kind() == PauseKind.BROKEN && pause.probeDue() && !pausedByPattern && hasEnabledHandler(name)) {
+        if (pause.kind() == PauseKind.BROKEN
+                && pause.probeDue()
+                && couldRun(names, BreakerScope.parse(name).name())) {
             Optional<UUID> probe =
                     table.probe(connection, name, config.handlerTimeout().plus(PROBE_LEASE_MARGIN));
             probe.ifPresent(
                     id -> LOG.debug("Dispatched a circuit breaker probe: name={} rowId={}", SafeText.of(name), id));
         }
         connection.commit();
+    }
+
+    private boolean couldRun(Map<String, PauseEntry> names, String name) {
+        PauseEntry own = names.get(name);
+        return (own == null || own.kind() == PauseKind.BROKEN)
+                && !table.isPausedByPattern(names, name)
+                && hasEnabledHandler(name);
     }
 
     /**
@@ -351,17 +302,6 @@ public final class PauseManager implements AutoCloseable {
             table.pause(connection, name, PauseKind.MISSING, note, Duration.ZERO);
         } else {
             connection.rollback();
-        }
-    }
-
-    /** Applies the outcome of a probe that ran before this executor knew of the open circuit breaker. */
-    private void applyEarlyProbe(Connection connection, String name, UUID probe) throws SQLException {
-        RecentRun run;
-        synchronized (recentRuns) {
-            run = recentRuns.remove(probe);
-        }
-        if (run != null && run.name().equals(name) && System.nanoTime() - run.atNanos() <= RECENT_RUN_TTL.toNanos()) {
-            applyProbe(connection, name, run.success());
         }
     }
 
@@ -390,6 +330,7 @@ public final class PauseManager implements AutoCloseable {
         });
         Set<String> resumed = new HashSet<>(before.keySet());
         resumed.removeAll(now.keySet());
+        resumed.forEach(breakers::recordClosed);
         resumed.forEach(
                 name -> LOG.info("{} with this name are no longer paused: name={}", logSubject, SafeText.of(name)));
         cache = Map.copyOf(now);

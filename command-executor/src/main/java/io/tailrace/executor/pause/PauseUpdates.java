@@ -24,8 +24,13 @@ final class PauseUpdates {
         void write(Connection connection) throws SQLException;
     }
 
-    void add(Update update) {
-        pending.add(update);
+    /** Returns false if an equal update is pending. */
+    boolean add(Update update) {
+        return !pending.contains(update) && pending.add(update);
+    }
+
+    boolean isEmpty() {
+        return pending.isEmpty();
     }
 
     /** Writes each update in its own transaction. Stops at the first failure, which the next call retries. */

@@ -67,7 +67,7 @@ final class ExternalRunner {
             return null;
         }
         RowDecision decision = channel.policy(run.claim, conflicts, timeout).afterRun(outcome, null);
-        return context.reportToBreaker(run.claim, run.decision.probe(), outcome, decision);
+        return context.reportToBreaker(run.claim, run.decision.probed(), outcome, decision);
     }
 
     /** Ends the lease, and stamps the result of the call if there was one. */

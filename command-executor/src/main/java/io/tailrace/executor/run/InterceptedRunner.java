@@ -42,7 +42,8 @@ record InterceptedRunner(
         return batch.state().beginFirstTry()
                         && !task.isSuspect()
                         && batch.mayRun()
-                        && context.pauses().isKnownToRun(task.record().name())
+                        && context.pauses()
+                                .isKnownToRun(task.record().name(), task.flow().tenant())
                 ? RunDetails.expectedFrom(context.channel(), task.record())
                 : Optional.empty();
     }

@@ -83,7 +83,7 @@ final class RowStamper {
         }
         if (committed) {
             log.completed(claim);
-            context.pauses().onResult(claim, run.probe(), true);
+            context.pauses().breakers().onSuccess(claim);
             done(batch, claim);
         }
         return committed;

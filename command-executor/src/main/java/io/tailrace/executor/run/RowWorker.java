@@ -174,7 +174,7 @@ public final class RowWorker {
             // The rollback returns it to an unknown pool, which replaces only broken connections.
             abort(connection);
         }
-        RowDecision decision = fail(connection, batch, claim, outcome, run.probe());
+        RowDecision decision = fail(connection, batch, claim, outcome, run.probed());
         if (stale && !ManagedConnection.isManaged(connection)) {
             context.pool().evictConnection(connection);
         }
@@ -208,7 +208,7 @@ public final class RowWorker {
 
     /** Rolls back the handler's writes and stamps the failure, if possible in the same transaction. */
     private RowDecision fail(
-            Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, boolean probe) {
+            Connection connection, KeyBatch batch, Claim claim, HandlerOutcome outcome, @Nullable String probed) {
         RowTask task = batch.current();
         SQLException rollbackError = undoHandler(connection, channel.table(), outcome);
         FailurePolicy policy = channel.policy(claim, task);
@@ -216,7 +216,7 @@ public final class RowWorker {
                 && outcome.abortReason() == HandlerWatchdog.AbortReason.NONE
                 && isOutage(outcome.thrown(), policy);
         RowDecision decision = context.reportToBreaker(
-                claim, probe, outcome, outage ? OUTAGE : policy.afterRun(outcome, rollbackError));
+                claim, probed, outcome, outage ? OUTAGE : policy.afterRun(outcome, rollbackError));
         // A savepoint does not undo the entities and callbacks that a transaction manager holds.
         boolean undone = rollbackError == null && !ManagedConnection.isManaged(connection);
         if (undone && !(decision instanceof RowDecision.ClaimAgain)) {

@@ -147,7 +147,7 @@ final class SharedTransactionRunner {
 
     private void onCommitted(RowTask task, Claim claim) {
         context.metrics().recordDueLag(claim.name(), claim.requireRow().lagMillis());
-        context.pauses().onResult(claim, false, true);
+        context.pauses().breakers().onSuccess(claim);
         context.log().completed(claim);
         task.settle();
         task.finish();
@@ -169,7 +169,7 @@ final class SharedTransactionRunner {
         ClaimRequest row = task.record().row();
         String name = task.flow().name();
         return !row.rejected()
-                && context.pauses().isKnownToRun(name)
+                && context.pauses().isKnownToRun(name, task.flow().tenant())
                 && !context.scrubber().needsScrub(row, name);
     }
 

@@ -8,12 +8,13 @@ import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.limit.Admission;
 import io.tailrace.executor.limit.Limits;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.pause.BreakerPauses;
+import io.tailrace.executor.pause.FailureKind;
 import io.tailrace.executor.pause.PauseManager;
 import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.reply.ReplySender;
 import io.tailrace.executor.scrub.RowScrubber;
 import java.time.Duration;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,33 +45,24 @@ public record WorkerContext(
     }
 
     /**
-     * Tells the circuit breaker of an unsuccessful run. Returns the decision to apply: a probe whose dependency is still
-     * unavailable is paused again.
+     * Tells the circuit breakers of an unsuccessful run. Returns the decision to apply: a trial or probe whose dependency
+     * is still unavailable waits until its breaker closes.
      */
-    RowDecision reportToBreaker(Claim claim, boolean probe, HandlerOutcome outcome, RowDecision decision) {
+    RowDecision reportToBreaker(Claim claim, @Nullable String probed, HandlerOutcome outcome, RowDecision decision) {
         ErrorDetails error = decision.errorDetails();
-        String key = Objects.requireNonNullElseGet(claim.requireRow().orderingKey(), claim.id()::toString);
-        if (decision instanceof RowDecision.Wait wait
-                && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE
-                && error != null) {
+        String reason = error == null ? "" : error.message();
+        if (decision instanceof RowDecision.Wait wait && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE) {
             Duration retryAfter =
                     Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
-            pauses.onUnavailable(claim, key, error.message(), retryAfter, probe);
-            return probe ? new RowDecision.Pause(claim.name(), error) : decision;
+            return pauses.breakers()
+                    .onFailure(claim, probed, FailureKind.UNAVAILABLE, reason, retryAfter)
+                    .<RowDecision>map(hold -> new RowDecision.Pause(hold, error))
+                    .orElse(decision);
         }
-        if (outcome.isTimeout() && error != null) {
-            // The attempt stays used, also by a probe: the row itself may be what takes too long. So may its tenant,
-            // which
-            // must not pause the name for the others.
-            String tenant = claim.requireRow().origin().tenantId();
-            pauses.onUnavailable(
-                    claim,
-                    Objects.requireNonNullElse(tenant, key),
-                    error.message(),
-                    PauseManager.FAILED_PROBE_DELAY,
-                    probe);
-        } else if (!(decision instanceof RowDecision.ClaimAgain)) {
-            pauses.onResult(claim, probe, false);
+        if (!(decision instanceof RowDecision.ClaimAgain)) {
+            FailureKind failure = outcome.isTimeout() ? FailureKind.TIMEOUT : FailureKind.ORDINARY;
+            FailureKind kind = error == null ? FailureKind.SNOOZE : failure;
+            var unused = pauses.breakers().onFailure(claim, probed, kind, reason, BreakerPauses.FAILED_PROBE_DELAY);
         }
         return decision;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -16,7 +17,7 @@ import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which paused row an open circuit breaker chooses as its probe. */
+/** Tests which paused row an open circuit breaker chooses as its probe, and how it closes without one. */
 @RealParts
 class PauseTableTest {
 
@@ -60,7 +61,14 @@ class PauseTableTest {
                         .execute("UPDATE tailrace.%s SET hold = 'ship', not_before = '%s'".formatted(table, notBefore));
                 pauseTable.postponeProbe(connection, "ship", Duration.ZERO);
             }
-            assertThat(probes).containsExactly(rows.get(0), rows.get(1), rows.get(2), rows.get(0));
+            assertThat(probes).containsExactly(rows.get(2), rows.get(1), rows.get(0), rows.get(2));
+
+            pauseTable.pause(connection, "ship@north", PauseKind.BROKEN, "", Duration.ZERO);
+            pauseTable.pause(connection, "shipment@north", PauseKind.BROKEN, "", Duration.ZERO);
+            pauseTable.pause(connection, "unprobed@north", PauseKind.BROKEN, "", Duration.ofMinutes(-11));
+            Sql.run(connection, "SELECT tailrace.resume_name(?, 'ship')", subscription);
+            assertThat(pauseTable.dispatchResumed(connection, 10)).isEqualTo(3);
+            assertThat(pauseTable.readAll(connection)).containsOnlyKeys("shipment@north");
         }
     }
 }

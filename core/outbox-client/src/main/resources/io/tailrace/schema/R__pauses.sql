@@ -2,6 +2,7 @@
 -- A worker writes the name into a row's "hold" column. wake_held later wakes rows whose name is no longer in the table.
 -- So a stamp and a resume may commit in either order, and a crash between them strands no row.
 -- An operator may pause a pattern such as 'billing.*'. Workers match it, and write the pattern into "hold" in place of the name.
+-- The circuit breaker of one tenant pauses '<name>@<tenant>', which workers write into "hold" in the same way.
 -- Limits park rows with the same stamp, and R__parking.sql wakes those.
 -- Commands use the subscription 'commands'.
 
@@ -49,11 +50,12 @@ BEGIN
 END
 $sql$;
 
--- Resumes a name for an operator, whatever paused it.
+-- Resumes a name for an operator, whatever paused it. Also closes the circuit breakers of its tenants.
 CREATE OR REPLACE FUNCTION ${schema}.resume_name(p_subscription text, p_name text) RETURNS text
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
-    DELETE FROM ${schema}.pause p WHERE p.subscription = p_subscription AND p.name = p_name;
+    DELETE FROM ${schema}.pause p WHERE p.subscription = p_subscription
+        AND (p.name = p_name OR (p.kind = 'broken' AND split_part(p.name, '@', 1) = p_name));
     RETURN CASE WHEN FOUND THEN 'OK' ELSE 'NOT_HELD' END;
 END
 $sql$;
@@ -162,6 +164,13 @@ BEGIN
 END
 $sql$;
 
+-- Closes the circuit breakers that nobody probes, because no row waits, or because no executor knows the handler or the tenant's pause.
+CREATE OR REPLACE FUNCTION ${schema}.expire_breakers(p_subscription text) RETURNS void
+    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    DELETE FROM ${schema}.pause p
+        WHERE p.subscription = p_subscription AND p.kind = 'broken' AND p.probe_at < clock_timestamp() - interval '10 minutes';
+$sql$;
+
 -- Wakes up to p_limit commands of resumed names, in order, and returns their number. Deletes unused 'missing' pauses.
 -- Locks: advisory, one caller at a time; the rows. Locked rows are left to the next call. Index: (hold, place).
 CREATE OR REPLACE FUNCTION ${schema}.wake_held(p_limit integer) RETURNS integer
@@ -175,6 +184,7 @@ BEGIN
         RETURN 0;
     END IF;
     PERFORM ${schema}.expire_limits('commands');
+    PERFORM ${schema}.expire_breakers('commands');
     SELECT min(c.hold) INTO held FROM ${command} c WHERE c.hold IS NOT NULL;
     WHILE held IS NOT NULL AND woken < p_limit LOOP
         IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = 'commands' AND p.name = held)
@@ -212,6 +222,7 @@ BEGIN
         INSERT INTO ${schema}.inbox_owner (subscription) VALUES (p_subscription) ON CONFLICT DO NOTHING;
     END IF;
     PERFORM ${schema}.expire_limits(p_subscription);
+    PERFORM ${schema}.expire_breakers(p_subscription);
     SELECT min(d.hold) INTO held FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold IS NOT NULL;
     WHILE held IS NOT NULL AND woken < p_limit LOOP
         IF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = p_subscription AND p.name IN (held, '*'))
@@ -241,12 +252,13 @@ $sql$;
 
 -- Wakes one unblocked row to probe an open circuit breaker. Returns its id, or null if no probe is due or no row waits. The next
 -- probe is due after p_lease_ms. Probes rotate through the rows, so one that always fails cannot keep the breaker open.
+-- They begin with the newest, because the oldest are those that opened it.
 -- Locks: the name's row and the probe's row.
 CREATE OR REPLACE FUNCTION ${schema}.probe_held(p_subscription text, p_name text, p_lease_ms bigint) RETURNS uuid
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
-    first_place CONSTANT bigint := -9223372036854775808;
-    first_id CONSTANT uuid := '00000000-0000-0000-0000-000000000000';
+    first_place CONSTANT bigint := 9223372036854775807;
+    first_id CONSTANT uuid := 'ffffffff-ffff-ffff-ffff-ffffffffffff';
     last_place bigint;
     last_id uuid;
     found_place bigint;
@@ -261,17 +273,17 @@ BEGIN
     LOOP
         IF p_subscription = 'commands' THEN
             SELECT c.place, c.id INTO found_place, found_id FROM ${command} c
-                WHERE c.hold = p_name AND c.status = 'PENDING' AND (c.place, c.id) > (last_place, last_id)
+                WHERE c.hold = p_name AND c.status = 'PENDING' AND (c.place, c.id) < (last_place, last_id)
                     AND (c.ordering_key IS NULL OR ${schema}.waiting_before(c.ordering_key, c.place, c.id) IS NULL)
-                ORDER BY c.place, c.id LIMIT 1 FOR UPDATE SKIP LOCKED;
+                ORDER BY c.place DESC, c.id DESC LIMIT 1 FOR UPDATE SKIP LOCKED;
         ELSE
             SELECT d.place, d.event_id INTO found_place, found_id FROM ${schema}.delivery d
                 WHERE d.subscription = p_subscription AND d.hold = p_name AND d.status = 'PENDING'
-                    AND (d.place, d.event_id) > (last_place, last_id)
+                    AND (d.place, d.event_id) < (last_place, last_id)
                     AND d.not_before <= clock_timestamp() + interval '100 years' - interval '2 seconds'
                     AND (d.ordering_key IS NULL
                         OR ${schema}.delivery_before(p_subscription, d.source, d.ordering_key, d.place, d.event_id) IS NULL)
-                ORDER BY d.place, d.event_id LIMIT 1 FOR UPDATE SKIP LOCKED;
+                ORDER BY d.place DESC, d.event_id DESC LIMIT 1 FOR UPDATE SKIP LOCKED;
         END IF;
         EXIT WHEN found_id IS NOT NULL OR last_place = first_place;
         last_place := first_place;

@@ -18,7 +18,8 @@ import picocli.CommandLine.Option;
 /** Measures how much noisy commands delay innocent ones ({@code run noisy}), in the phases of a {@link NoisyTrial}. */
 @Command(
         name = "noisy",
-        description = "Measures the latency of commands beside hanging names, slow keys and another tenant's backlog.")
+        description =
+                "Measures the latency of commands beside a failing tenant, hanging names, slow keys and a backlog.")
 final class NoisyBenchmark extends Benchmark {
 
     private static final int WARM_UP = 20_000;
@@ -27,6 +28,9 @@ final class NoisyBenchmark extends Benchmark {
 
     @Option(names = "--rate", defaultValue = "100", description = "Innocent commands per second.")
     private int rate;
+
+    @Option(names = "--failing", defaultValue = "100", description = "Commands per second of the tenant that fails.")
+    private int failing;
 
     @Option(names = "--hanging", defaultValue = "100", description = "Commands of each of the two hanging names.")
     private int hanging;
@@ -49,7 +53,10 @@ final class NoisyBenchmark extends Benchmark {
             description = "Seconds of innocent commands before the first phase, to warm up the JIT compiler.")
     private int leadIn;
 
-    @Option(names = "--seconds", defaultValue = "20", description = "Duration of the phases quiet, backlog and later.")
+    @Option(
+            names = "--seconds",
+            defaultValue = "20",
+            description = "Duration of the phases quiet, failing, backlog and later.")
     private int seconds;
 
     private final BenchmarkResults results = new BenchmarkResults();
@@ -59,6 +66,7 @@ final class NoisyBenchmark extends Benchmark {
     void prepare() {
         options.resolve(CONTENDERS, WARM_UP);
         options.requireRange("--rate", rate, 1, 10_000);
+        options.requireRange("--failing", failing, 0, 4_000);
         options.requireRange("--hanging", hanging, 0, 4_000);
         options.requireRange("--slow-keys", slowKeys, 0, 100);
         options.requireRange("--backlog", backlog, 1, 900_000);
@@ -156,12 +164,14 @@ final class NoisyBenchmark extends Benchmark {
                 Figure.MAX,
                 Figure.NOT_RUN,
                 Figure.BACKLOG_LEFT);
+        report.line("failing: another tenant inserts %,d commands a second, which all fail.".formatted(failing));
         report.line(
                 "onset: no backlog yet; passing: it is inserted and passes engine and router; backlog, later: it waits for workers.");
         report.line(
                 "A command that has not run counts with its age at the end, so the times in its line are lower bounds.");
         noiseLines.forEach(report::line);
-        for (Phase phase : List.of(Phase.ONSET, Phase.PASSING, Phase.BACKLOG, Phase.LATER, Phase.ALL_NOISE)) {
+        for (Phase phase :
+                List.of(Phase.FAILING, Phase.ONSET, Phase.PASSING, Phase.BACKLOG, Phase.LATER, Phase.ALL_NOISE)) {
             report.atMost(
                     "p99Ms." + phase.text(),
                     1_000,
@@ -173,7 +183,7 @@ final class NoisyBenchmark extends Benchmark {
     }
 
     private NoisyTrial.Sizes sizes() {
-        return new NoisyTrial.Sizes(rate, leadIn, seconds, hanging, slowKeys, backlog, perTransaction);
+        return new NoisyTrial.Sizes(rate, leadIn, seconds, failing, hanging, slowKeys, backlog, perTransaction);
     }
 
     private static String subject(Contender contender, Phase phase) {

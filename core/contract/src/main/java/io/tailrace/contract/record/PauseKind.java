@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum PauseKind {
     /** An operator paused the name, and only an operator can resume it. */
     PAUSED,
-    /** The circuit breaker is open because a dependency is unavailable; one row at a time probes for recovery. */
+    /** The circuit breaker of a {@link BreakerScope} is open because a dependency is unavailable. A success closes it. */
     BROKEN,
     /** The handler is missing or disabled on every executor that received the name. */
     MISSING;

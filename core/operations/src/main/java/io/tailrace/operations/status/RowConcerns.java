@@ -6,6 +6,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.command.PauseAdmin;
@@ -175,17 +176,25 @@ final class RowConcerns {
                                                 .filter(note -> !note.isBlank())
                                                 .map(note -> ": " + SafeText.of(note))
                                                 .orElse("")));
-            case BROKEN ->
-                Concern.of(
-                        Kind.CIRCUIT_OPEN,
-                        title.apply(" is paused by its circuit breaker"),
-                        "Its handler reports that a dependency is unavailable. Restore that, and the name resumes by itself.");
+            case BROKEN -> openBreaker(pause, place, waiting);
             case MISSING ->
                 Concern.of(
                         Kind.HANDLER_MISSING,
                         title.apply(" has no handler"),
                         "Deploy its handler or switch it on. If the name is wrong, see docs/use/handlers.md#missing-handlers.");
         };
+    }
+
+    private static Concern openBreaker(PauseAdmin.Pause pause, String place, String waiting) {
+        BreakerScope scope = BreakerScope.parse(pause.name());
+        String tenant = scope.tenant() == null ? "" : " for the tenant " + SafeText.of(scope.tenant());
+        String state = place + " is paused by its circuit breaker" + tenant + waiting;
+        return Concern.of(
+                        Kind.CIRCUIT_OPEN,
+                        Line.of("", scope.name(), state, new Target.Pauses()),
+                        "Its handler reports that a dependency is unavailable. Restore that, and the %s resumes by itself."
+                                .formatted(tenant.isEmpty() ? "name" : "tenant"))
+                .listing(pause.note().stream().toList(), note -> Line.of(SafeText.singleLine(note)));
     }
 
     static List<Concern> ofLateCommands(SourceConfig source, List<PendingCommands.NameCounts> names, String suffix) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PendingCommands;
@@ -106,6 +107,17 @@ class StatusVerdictTest {
     }
 
     @Test
+    void namesTheTenantOfAnOpenBreaker() {
+        shop.pauses = List.of(new PauseAdmin.Pause(
+                "crm.sync@north", PauseKind.BROKEN, "", Optional.empty(), Optional.of("crm is unavailable"), 20));
+
+        assertThat(titles())
+                .containsExactly(
+                        "crm.sync is paused by its circuit breaker for the tenant north, with 20 rows waiting");
+        assertThat(verdict().headline().details()).map(Concern.Line::text).containsExactly("crm is unavailable");
+    }
+
+    @Test
     void suggestsNoCommandWithAnInvalidTopic() {
         shop.keys = List.of(key("a", State.UNDELIVERABLE, "two words"));
 
@@ -177,6 +189,7 @@ class StatusVerdictTest {
         boolean isSlotActive = true;
         boolean isScanComplete = true;
         List<WaitingKey> keys = List.of();
+        List<PauseAdmin.Pause> pauses = List.of();
         List<ScheduleInfo> schedules = List.of();
 
         private <T> Reading<T> read(String name, T value) {
@@ -234,7 +247,7 @@ class StatusVerdictTest {
 
         @Override
         public Reading<Map<String, List<PauseAdmin.Pause>>> pauses(SourceConfig source) {
-            return read("pauses", Map.of());
+            return read("pauses", Map.of(Topics.COMMANDS, pauses));
         }
 
         @Override

@@ -23,6 +23,7 @@ import io.tailrace.console.web.Visit;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorLog;
 import io.tailrace.operations.command.LimitView;
@@ -74,7 +75,7 @@ public final class NamesPage {
         String meaning() {
             return switch (pause.kind()) {
                 case PAUSED -> "An operator must resume it.";
-                case BROKEN -> "A dependency is unavailable. The name resumes when a probe succeeds.";
+                case BROKEN -> "A dependency is unavailable. The pause ends when one of its rows succeeds.";
                 case MISSING -> "No executor has an enabled handler for it. Deploy or enable one.";
             };
         }
@@ -93,11 +94,16 @@ public final class NamesPage {
                         .toList());
     }
 
-    /** A badge for each pause that holds the commands of this name. */
+    /** A badge for each pause that holds commands of this name. */
     static DomContent marks(List<PausedName> pauses, String commandName) {
         return each(pauses.stream()
                 .filter(paused -> paused.channel().equals(Topics.COMMANDS))
-                .filter(paused -> new NamePattern(paused.pause().name()).matches(commandName))
+                .filter(paused -> new NamePattern(
+                                paused.pause().kind() == PauseKind.BROKEN
+                                        ? BreakerScope.parse(paused.pause().name())
+                                                .name()
+                                        : paused.pause().name())
+                        .matches(commandName))
                 .map(paused -> a(paused.badge())
                         .withHref("./names")
                         .withTitle(paused.meaning())

@@ -82,6 +82,9 @@ final class DbSchedulerPipeline implements ContenderPipeline {
     private void run(TaskInstance<byte[]> instance, Optional<Noise> noise) {
         // The instance is named key/number.
         String key = instance.getId().substring(0, instance.getId().lastIndexOf('/'));
+        if (key.startsWith(Noise.FAILING_KEY)) {
+            throw new IllegalStateException("the tenant's receiver is unavailable");
+        }
         noise.ifPresent(noisy -> noisy.delayIfSlow(key));
         try (Connection connection = pool.getConnection()) {
             work.run(connection, instance.getData(), key);

@@ -22,6 +22,12 @@ public final class Noise {
     /** The prefix of the keys whose commands take a second each. */
     public static final String SLOW_KEY = "slow-";
 
+    /** The prefix of the keys whose commands always find their dependency unavailable. */
+    public static final String FAILING_KEY = "unavailable-";
+
+    /** The default of Tailrace's webhooks. */
+    static final Duration RETRY_AFTER = Duration.ofSeconds(10);
+
     /** The line that tells the harness that a handler has begun to hang. */
     public static final String HANGS = "hangs";
 

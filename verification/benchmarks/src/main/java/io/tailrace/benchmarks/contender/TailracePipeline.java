@@ -217,6 +217,9 @@ public final class TailracePipeline implements ContenderPipeline {
         public Result handle(CommandContext command) throws SQLException {
             byte[] payload = command.payload().orElseThrow().array();
             String key = command.orderingKey().orElse("");
+            if (key.startsWith(Noise.FAILING_KEY)) {
+                return Result.unavailable("the tenant's receiver", Noise.RETRY_AFTER);
+            }
             noise.ifPresent(noisy -> noisy.delayIfSlow(key));
             work.run(command.connection(), payload, key);
             return Result.success();

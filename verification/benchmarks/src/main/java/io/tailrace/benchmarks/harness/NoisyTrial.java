@@ -38,6 +38,8 @@ public final class NoisyTrial {
     /** The spans of a trial. An innocent command belongs to the one in which it was committed. */
     public enum Phase {
         QUIET,
+        /** Each second, another tenant inserts commands of the innocents' name that always fail. */
+        FAILING,
         /** The hanging names and the slow keys have begun. They go on until the end. */
         ONSET,
         /** From the backlog's insert until its last row has passed engine and router; for a peer, until the commit. */
@@ -59,6 +61,7 @@ public final class NoisyTrial {
             int rowsPerSecond,
             int leadInSeconds,
             int seconds,
+            int failing,
             int hanging,
             int slowKeys,
             int backlog,
@@ -79,7 +82,7 @@ public final class NoisyTrial {
     public record Outcome(Map<Phase, Window> phases, NoiseRuns noise, int duplicated, double maxHeapMiB) {}
 
     /** When each phase began and the last one ended, in microseconds since the epoch. */
-    private record Timeline(long quiet, long onset, long passing, long backlog, long later, long end) {}
+    private record Timeline(long quiet, long failing, long onset, long passing, long backlog, long later, long end) {}
 
     private final CommandTrial commands;
     private final Contender contender;
@@ -113,7 +116,7 @@ public final class NoisyTrial {
     }
 
     private Map<Phase, Window> measure(EffectTable effects) throws SQLException {
-        long maxSeconds = sizes.leadInSeconds() + 3 * (sizes.seconds() + EffectTable.TIMEOUT_SECONDS);
+        long maxSeconds = sizes.leadInSeconds() + sizes.seconds() + 3 * (sizes.seconds() + EffectTable.TIMEOUT_SECONDS);
         PacedWriter writer = commands.writer(sql, sizes.rowsPerSecond(), maxSeconds, INNOCENT);
         writer.start();
         Timeline timeline;
@@ -140,6 +143,8 @@ public final class NoisyTrial {
             Wait.millis(1000L * sizes.leadInSeconds());
             long quiet = nowMicros();
             Wait.millis(1000L * sizes.seconds());
+            long failing = nowMicros();
+            insertFailing();
             long onset = nowMicros();
             insertHangingAndSlow();
             Wait.millis(1000L * ONSET_SECONDS);
@@ -153,7 +158,16 @@ public final class NoisyTrial {
             Wait.millis(1000L * sizes.seconds());
             long later = nowMicros();
             Wait.millis(1000L * sizes.seconds());
-            return new Timeline(quiet, onset, passing, backlog, later, nowMicros());
+            return new Timeline(quiet, failing, onset, passing, backlog, later, nowMicros());
+        }
+    }
+
+    /** These commands leave no effect, so their numbers may repeat. */
+    private void insertFailing() throws SQLException {
+        for (int second = 0; second < sizes.seconds(); second++) {
+            CommandMix mix = new CommandMix("'" + Noise.FAILING_KEY + second + "-' || n", "false");
+            insert(FIRST_HANGING_NUMBER, sizes.failing(), mix.ofTenant("failing"));
+            Wait.millis(1000);
         }
     }
 
@@ -192,12 +206,13 @@ public final class NoisyTrial {
         Map<Phase, Window> phases = new EnumMap<>(Phase.class);
         for (Phase phase : Phase.values()) {
             var window = switch (phase) {
-                case QUIET -> innocents.window(at.quiet(), at.onset(), 0);
+                case QUIET -> innocents.window(at.quiet(), at.failing(), 0);
+                case FAILING -> innocents.window(at.failing(), at.onset(), 0);
                 case ONSET -> innocents.window(at.onset(), at.passing(), 0);
                 case PASSING -> innocents.window(at.passing(), at.backlog(), left(effects, at.backlog()));
                 case BACKLOG -> innocents.window(at.backlog(), later, left(effects, later));
                 case LATER -> innocents.window(later, backlogEnd, left(effects, backlogEnd));
-                case ALL_NOISE -> innocents.window(at.onset(), at.end(), left(effects, at.end()));
+                case ALL_NOISE -> innocents.window(at.failing(), at.end(), left(effects, at.end()));
             };
             window.ifPresent(measured -> phases.put(phase, measured));
         }
