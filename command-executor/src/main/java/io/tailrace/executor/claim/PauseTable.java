@@ -135,8 +135,8 @@ public final class PauseTable {
     }
 
     /**
-     * Dispatches one row as a circuit breaker's probe, if a probe is due. Probes rotate through the heads of the keys,
-     * so one bad row cannot keep the breaker open. No other probe follows during the lease.
+     * Dispatches one row as a circuit breaker's probe, if a probe is due. Rows that have never failed come first.
+     * No other probe follows during the lease.
      */
     public Optional<UUID> probe(Connection connection, String name, Duration lease) throws SQLException {
         String sql = select + "probe_held(?,?,?) AS id WHERE id IS NOT NULL";

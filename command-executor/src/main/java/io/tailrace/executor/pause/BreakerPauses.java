@@ -32,6 +32,9 @@ public final class BreakerPauses {
     /** The delay after a probe's ordinary failure, which does not show whether the dependency is available. */
     public static final Duration FAILED_PROBE_DELAY = Duration.ofSeconds(10);
 
+    /** Each pause costs every poll and claim a little. The rows of further tenants retry after their own delays. */
+    private static final int MAX_PAUSES = 100;
+
     private final CircuitBreakers breakers;
     private final PauseTable table;
     private final Supplier<Map<String, PauseEntry>> cachedPauses;
@@ -63,12 +66,16 @@ public final class BreakerPauses {
         Duration probeDelay = clampProbeDelay(retryAfter);
         if (probed != null) {
             breakers.recordFailedProbe(row, kind, probed);
-            writer.accept(connection -> table.postponeProbe(connection, probed, probeDelay));
+            // More rows may wait without having run, and some of them may be healthy.
+            boolean searches = kind == FailureKind.UNAVAILABLE && !row.hasFailed() && probed.equals(row.name());
+            writer.accept(
+                    connection -> table.postponeProbe(connection, probed, searches ? MIN_PROBE_DELAY : probeDelay));
             return Optional.of(probed);
         }
         List<String> open = openBreakers(row);
         recordPossibleProbe(claim, open, false);
-        breakers.recordFailure(row, kind, open)
+        breakers.recordFailure(row, kind, open).stream()
+                .filter(scope -> scope.equals(row.name()) || cachedPauses.get().size() < MAX_PAUSES)
                 .forEach(scope -> writer.accept(connection -> openBreaker(connection, scope, reason, probeDelay)));
         return open.stream().findFirst();
     }

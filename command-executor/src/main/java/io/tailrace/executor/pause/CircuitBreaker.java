@@ -69,7 +69,8 @@ final class CircuitBreaker {
 
     /** Counts an outage or a timeout while the breaker is closed. Returns whether it opens. */
     synchronized boolean count(String member, FailureKind kind, long now) {
-        boolean isUp = upUntil - now > 0;
+        // Timeouts always count, because their retries would take the workers and use up the attempts.
+        boolean isUp = upUntil - now > 0 && kind != FailureKind.TIMEOUT;
         if (remember(member, kind, now) && isUp) {
             return false;
         }
@@ -115,9 +116,9 @@ final class CircuitBreaker {
 
     /** @param member null if another executor or an operator has closed the breaker */
     synchronized void recordSuccess(@Nullable String member, long now) {
-        if (failing.containsKey(member)) {
-            // Its trouble has passed, so that of the others is probably not their own either.
-            failing.clear();
+        if (failing.remove(member) != null) {
+            // Its trouble has passed, so that of others may not be their own either, as under a shared quota.
+            failing.keySet().stream().limit(OPEN_THRESHOLD).toList().forEach(failing::remove);
         }
         successes++;
         upUntil = now + SUCCESS_VALIDITY;

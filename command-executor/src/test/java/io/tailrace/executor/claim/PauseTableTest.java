@@ -29,8 +29,8 @@ class PauseTableTest {
         Topics.COMMANDS + ", internal_command, 'id, command_name, ordering_key', infinity",
         "billing, delivery, 'event_id, event_name, ordering_key, source, subscription', 2100-01-01"
     })
-    void probesRotateThroughPausedRows(String subscription, String table, String columns, String notBefore, Stack stack)
-            throws Exception {
+    void probesTakeUntriedRowsFromBothEndsAndThenRotate(
+            String subscription, String table, String columns, String notBefore, Stack stack) throws Exception {
         ClaimDatabase.migrate(stack, Scope.ALL);
         PauseTable pauseTable = new PauseTable(TableNames.DEFAULT, subscription);
         boolean isCommand = subscription.equals(Topics.COMMANDS);
@@ -50,7 +50,7 @@ class PauseTableTest {
         try (Connection connection = ClaimDatabase.open(stack)) {
             pauseTable.pause(connection, "ship", PauseKind.BROKEN, "carrier is unavailable", Duration.ZERO);
             List<UUID> probes = new ArrayList<>();
-            for (int n = 0; n < 4; n++) {
+            for (int n = 0; n < 6; n++) {
                 pauseTable.probe(connection, "ship", LEASE).ifPresent(probes::add);
                 assertThat(pauseTable.probe(connection, "ship", LEASE))
                         .as("one at a time")
@@ -58,10 +58,12 @@ class PauseTableTest {
                 // Simulate a failed probe, which is paused again at its old place.
                 connection
                         .createStatement()
-                        .execute("UPDATE tailrace.%s SET hold = 'ship', not_before = '%s'".formatted(table, notBefore));
+                        .execute(
+                                "UPDATE tailrace.%s SET hold = 'ship', not_before = '%s', last_error = 'down' WHERE hold IS NULL"
+                                        .formatted(table, notBefore));
                 pauseTable.postponeProbe(connection, "ship", Duration.ZERO);
             }
-            assertThat(probes).containsExactly(rows.get(2), rows.get(1), rows.get(0), rows.get(2));
+            assertThat(probes).map(rows::indexOf).containsExactly(2, 0, 1, 2, 0, 1);
 
             pauseTable.pause(connection, "ship@north", PauseKind.BROKEN, "", Duration.ZERO);
             pauseTable.pause(connection, "shipment@north", PauseKind.BROKEN, "", Duration.ZERO);

@@ -61,6 +61,7 @@ class CircuitBreakersTest {
             pass(1);
             assertSucceeds(row(null, -1));
         }
+        assertSucceeds(row(null, 77));
         fail(5_000, UNAVAILABLE, n -> row(null, n));
         assertThat(open).isEmpty();
 
@@ -83,7 +84,9 @@ class CircuitBreakersTest {
     void outageThatReturnsOpensAsQuicklyAsBefore() {
         fail(100, UNAVAILABLE, n -> row(null, n));
         assertSucceeds(row(null, -1));
-        assertSucceeds(row(null, 99));
+        for (int key = 90; key < 100; key++) {
+            assertSucceeds(row(null, key));
+        }
 
         fail(10, UNAVAILABLE, n -> row(null, n));
         assertThat(open).containsExactly("ship");
@@ -106,6 +109,9 @@ class CircuitBreakersTest {
 
         fail(1, TIMEOUT, n -> trial);
         assertSucceeds(row(null, 12));
+
+        fail(10, TIMEOUT, n -> row(null, n));
+        assertThat(open).as("timeouts count despite that success").containsExactly("ship");
     }
 
     /** Returns how many of the rows ran. */

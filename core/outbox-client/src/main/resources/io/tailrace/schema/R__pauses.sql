@@ -167,8 +167,10 @@ $sql$;
 -- Closes the circuit breakers that nobody probes, because no row waits, or because no executor knows the handler or the tenant's pause.
 CREATE OR REPLACE FUNCTION ${schema}.expire_breakers(p_subscription text) RETURNS void
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
-    DELETE FROM ${schema}.pause p
-        WHERE p.subscription = p_subscription AND p.kind = 'broken' AND p.probe_at < clock_timestamp() - interval '10 minutes';
+    DELETE FROM ${schema}.pause p WHERE p.subscription = p_subscription AND p.name IN (
+        SELECT t.name FROM ${schema}.pause t
+            WHERE t.subscription = p_subscription AND t.kind = 'broken' AND t.probe_at < clock_timestamp() - interval '10 minutes'
+            FOR UPDATE SKIP LOCKED);
 $sql$;
 
 -- Wakes up to p_limit commands of resumed names, in order, and returns their number. Deletes unused 'missing' pauses.
@@ -250,56 +252,67 @@ CREATE OR REPLACE FUNCTION ${schema}.wake_held(p_subscription text, p_limit inte
         ELSE ${schema}.wake_held_events(p_subscription, p_limit) END;
 $sql$;
 
+-- Locks the oldest or newest unblocked row of a hold that lies after (p_place, p_id), or anywhere if they are null.
+-- With p_untried, it takes only a row that has never failed. Index: (hold, place).
+CREATE OR REPLACE FUNCTION ${schema}.lock_probe(
+        p_subscription text, p_hold text, p_untried boolean, p_newest boolean, p_place bigint, p_id uuid, OUT place bigint, OUT id uuid)
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    EXECUTE format(CASE WHEN p_subscription = 'commands' THEN $query$
+            SELECT c.place, c.id FROM %2$s c
+                WHERE c.hold = $2 AND c.status = 'PENDING' AND (c.last_error IS NULL OR NOT $3)
+                    AND ($4 IS NULL OR (c.place, c.id) > ($4, $5))
+                    AND (c.ordering_key IS NULL OR %1$I.waiting_before(c.ordering_key, c.place, c.id) IS NULL)
+            $query$ ELSE $query$
+            SELECT d.place, d.event_id FROM %1$I.delivery d
+                WHERE d.subscription = $1 AND d.hold = $2 AND d.status = 'PENDING' AND (d.last_error IS NULL OR NOT $3)
+                    AND ($4 IS NULL OR (d.place, d.event_id) > ($4, $5))
+                    AND d.not_before <= clock_timestamp() + interval '100 years' - interval '2 seconds'
+                    AND (d.ordering_key IS NULL OR %1$I.delivery_before($1, d.source, d.ordering_key, d.place, d.event_id) IS NULL)
+            $query$ END || 'ORDER BY 1 %3$s, 2 %3$s LIMIT 1 FOR UPDATE SKIP LOCKED',
+            ${schema_text}, ${command_text}, CASE WHEN p_newest THEN 'DESC' ELSE 'ASC' END)
+        INTO place, id USING p_subscription, p_hold, p_untried, p_place, p_id;
+END
+$sql$;
+
 -- Wakes one unblocked row to probe an open circuit breaker. Returns its id, or null if no probe is due or no row waits. The next
--- probe is due after p_lease_ms. Probes rotate through the rows, so one that always fails cannot keep the breaker open.
--- They begin with the newest, because the oldest are those that opened it.
--- Locks: the name's row and the probe's row.
+-- probe is due after p_lease_ms. Rows that have never failed come first: in turn the newest, which is least like those that opened
+-- the breaker, and the oldest, so that none waits for ever. Then probes rotate, so a row that always fails cannot keep it open.
+-- Locks: the name's row and up to two waiting rows.
 CREATE OR REPLACE FUNCTION ${schema}.probe_held(p_subscription text, p_name text, p_lease_ms bigint) RETURNS uuid
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
-    first_place CONSTANT bigint := 9223372036854775807;
-    first_id CONSTANT uuid := 'ffffffff-ffff-ffff-ffff-ffffffffffff';
     last_place bigint;
     last_id uuid;
-    found_place bigint;
-    found_id uuid;
+    chosen record;
 BEGIN
-    SELECT coalesce(p.probed_place, first_place), coalesce(p.probed_id, first_id) INTO last_place, last_id FROM ${schema}.pause p
+    SELECT p.probed_place, p.probed_id INTO last_place, last_id FROM ${schema}.pause p
         WHERE p.subscription = p_subscription AND p.name = p_name AND p.kind = 'broken' AND p.probe_at <= clock_timestamp()
         FOR UPDATE SKIP LOCKED;
     IF NOT FOUND THEN
         RETURN NULL;
     END IF;
-    LOOP
-        IF p_subscription = 'commands' THEN
-            SELECT c.place, c.id INTO found_place, found_id FROM ${command} c
-                WHERE c.hold = p_name AND c.status = 'PENDING' AND (c.place, c.id) < (last_place, last_id)
-                    AND (c.ordering_key IS NULL OR ${schema}.waiting_before(c.ordering_key, c.place, c.id) IS NULL)
-                ORDER BY c.place DESC, c.id DESC LIMIT 1 FOR UPDATE SKIP LOCKED;
-        ELSE
-            SELECT d.place, d.event_id INTO found_place, found_id FROM ${schema}.delivery d
-                WHERE d.subscription = p_subscription AND d.hold = p_name AND d.status = 'PENDING'
-                    AND (d.place, d.event_id) < (last_place, last_id)
-                    AND d.not_before <= clock_timestamp() + interval '100 years' - interval '2 seconds'
-                    AND (d.ordering_key IS NULL
-                        OR ${schema}.delivery_before(p_subscription, d.source, d.ordering_key, d.place, d.event_id) IS NULL)
-                ORDER BY d.place DESC, d.event_id DESC LIMIT 1 FOR UPDATE SKIP LOCKED;
-        END IF;
-        EXIT WHEN found_id IS NOT NULL OR last_place = first_place;
-        last_place := first_place;
-        last_id := first_id;
-    END LOOP;
-    IF found_id IS NULL THEN
+    chosen := ${schema}.lock_probe(p_subscription, p_name, true, false, NULL, NULL);
+    IF chosen.id IS NULL THEN
+        chosen := ${schema}.lock_probe(p_subscription, p_name, false, false, last_place, last_id);
+    ELSIF last_id IS NULL OR (last_place, last_id) <= (chosen.place, chosen.id) THEN
+        -- The last probe, if any, took the oldest.
+        chosen := ${schema}.lock_probe(p_subscription, p_name, true, true, NULL, NULL);
+    END IF;
+    IF chosen.id IS NULL THEN
+        chosen := ${schema}.lock_probe(p_subscription, p_name, false, false, NULL, NULL);
+    END IF;
+    IF chosen.id IS NULL THEN
         RETURN NULL;
     ELSIF p_subscription = 'commands' THEN
-        PERFORM ${schema}.wake_command(found_id);
+        PERFORM ${schema}.wake_command(chosen.id);
     ELSE
-        PERFORM ${schema}.wake_delivery(p_subscription, found_id);
+        PERFORM ${schema}.wake_delivery(p_subscription, chosen.id);
     END IF;
-    UPDATE ${schema}.pause p SET probe = found_id, probe_at = clock_timestamp() + p_lease_ms * interval '1 millisecond',
-            probed_place = found_place, probed_id = found_id
+    UPDATE ${schema}.pause p SET probe = chosen.id, probe_at = clock_timestamp() + p_lease_ms * interval '1 millisecond',
+            probed_place = chosen.place, probed_id = chosen.id
         WHERE p.subscription = p_subscription AND p.name = p_name;
-    RETURN found_id;
+    RETURN chosen.id;
 END
 $sql$;
 
