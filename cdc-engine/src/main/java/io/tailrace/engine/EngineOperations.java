@@ -107,7 +107,10 @@ public final class EngineOperations {
     /** Whether the database has a problem that needs an operator; false during an outage. */
     public boolean isSourceUnfit() {
         try {
-            return source.problems().stream().anyMatch(problem -> !problem.retriable());
+            SourceState facts = source.readState();
+            // A copy lacks the slot. Its router must not join the original's group before its engine has refused.
+            return (facts.slot().isEmpty() && !facts.inRecovery())
+                    || preflight.problems(facts).stream().anyMatch(problem -> !problem.retriable());
         } catch (SQLException e) {
             return FailureMessages.needsOperator(e);
         }

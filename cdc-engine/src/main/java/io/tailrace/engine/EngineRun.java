@@ -25,6 +25,7 @@ import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.publish.ResumeCursor;
+import io.tailrace.engine.publish.RivalEngineCheck;
 import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SlotMonitor;
 import io.tailrace.engine.source.SourceDatabase;
@@ -48,6 +49,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  * <li>The caller acquires the lease before anything is modified.
+ * <li>The engine of another database, which that lease does not exclude, must be silent.
  * <li>The previous holder's walsender is terminated and its producer fenced, so it can no longer confirm or commit.
  * <li>The position is read. The previous holder's last transaction is committed or aborted by now.
  * <li>The preflight check compares source and position.
@@ -125,6 +127,7 @@ final class EngineRun {
         startupTimer.complete(StartupStep.PREFLIGHT);
         EngineTopics topics = new EngineTopics(config);
         EngineTopics.TopicIds ids = topics.ensure(config.topics().autoCreate());
+        new RivalEngineCheck(config).beforeStart();
         startupTimer.complete(StartupStep.TOPICS);
         // A process that was paused until now may have lost the lease. It could not duplicate rows, but it would
         // terminate its successor's stream and fence its producer.

@@ -244,6 +244,10 @@ final class ChannelWorkers implements AutoCloseable {
         return startedConsumer;
     }
 
+    Health databaseHealth() {
+        return Objects.requireNonNull(context).database().health();
+    }
+
     HikariDataSource pool() {
         return Objects.requireNonNull(context).pool();
     }

@@ -64,6 +64,7 @@ public final class CommandExecutor implements Part {
     private final HistoryRecorder history;
     private final ChannelWorkers workers;
     private final CommandTopics commandTopics;
+    private final CopyGate copyGate;
 
     private final List<ChannelWorkers> subscriptions = new CopyOnWriteArrayList<>();
 
@@ -96,6 +97,7 @@ public final class CommandExecutor implements Part {
         this.history = new HistoryRecorder(this.config, this);
         this.workers = new ChannelWorkers(this.config, Topics.COMMANDS, registry, history.activity());
         this.commandTopics = new CommandTopics(this.config);
+        this.copyGate = new CopyGate(this.config, workers);
     }
 
     @Override
@@ -220,6 +222,11 @@ public final class CommandExecutor implements Part {
             if (awaitsApplication) {
                 workers.markWaiting("handlers begin when the application is ready");
                 return Optional.of(APPLICATION_POLL_INTERVAL);
+            }
+            Optional<String> reasonToWait = copyGate.reasonToWait();
+            if (reasonToWait.isPresent()) {
+                workers.markWaiting(reasonToWait.get());
+                return Optional.of(REFRESH_INTERVAL);
             }
             peers.updateStandby(admin);
             joinGroup(peers, consumerSpec);

@@ -198,7 +198,7 @@ public record PreflightCheck(
         if (!isThisEngine(actual)) {
             problems.add(refusal(
                     ("The tables in schema %s belong to namespace '%s' with slot %s; this engine is namespace '%s' with slot "
-                                    + "%s. Two engines of different namespaces or slots on the same tables publish every row twice. Set "
+                                    + "%s. Two engines of different namespaces or slots on the same tables publish every row twice. %s. Otherwise set "
                                     + "namespace and source.name to the owner's values, or give this application its own schema "
                                     + "(source.tables.schema)")
                             .formatted(
@@ -206,7 +206,8 @@ public record PreflightCheck(
                                     actual.namespace(),
                                     actual.slot(),
                                     namespace,
-                                    slotName)));
+                                    slotName,
+                                    StartRefused.COPY_ADVICE)));
         } else if (!actual.publication().equals(publicationName)) {
             problems.add(refusal(
                     "The tables in schema %s are published by %s, this engine reads %s. That name cannot be configured: correct it in %s, then run tailrace engine check"
@@ -232,7 +233,8 @@ public record PreflightCheck(
         return refusal(
                 "Slot %s is a %s slot of plugin '%s' in database '%s'; it must be a logical pgoutput slot in '%s'. Slot names"
                                 .formatted(slotName, actual.type(), actual.plugin(), actual.database(), database)
-                        + " are server-wide, so this slot may be another application's. If it is unused, run: SELECT"
+                        + " are server-wide, so this slot may be another application's. " + StartRefused.COPY_ADVICE
+                        + ". Only if nothing will read that slot again, run: SELECT"
                         + " pg_drop_replication_slot('%s'), then: tailrace engine recover --from-table"
                                 .formatted(slotName));
     }

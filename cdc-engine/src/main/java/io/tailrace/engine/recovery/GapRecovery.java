@@ -13,6 +13,7 @@ import io.tailrace.engine.preflight.PreflightResult;
 import io.tailrace.engine.publish.CaptureSettingsFactory;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.RawProducer;
+import io.tailrace.engine.publish.RivalEngineCheck;
 import io.tailrace.engine.source.RecreatedSlot;
 import io.tailrace.engine.source.SlotBacklog;
 import io.tailrace.engine.source.SlotLease;
@@ -117,6 +118,7 @@ public final class GapRecovery {
             if (!problems.isEmpty()) {
                 throw new StartRefused(problems.stream().map(Problem::text).toList());
             }
+            new RivalEngineCheck(config).beforeReplacing();
             if (request.dryRun()) {
                 return dryRun(assess(topics.ids(), topics::lastPosition));
             }

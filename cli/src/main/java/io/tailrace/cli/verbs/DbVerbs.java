@@ -9,6 +9,7 @@ import io.tailrace.cli.options.SingleSourceOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
+import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
@@ -70,10 +71,22 @@ public final class DbVerbs extends Verb.Group {
         @Mixin
         private final SchemaSteps steps = new SchemaSteps();
 
+        @Option(
+                names = "--adopt-copy",
+                description =
+                        "Make a copy of another database, such as a dump restored to staging, independent of the original. "
+                                + "Cancels its unfinished rows, deletes its events and stops its schedules.")
+        private boolean adoptCopy;
+
         @Override
         public Integer call() throws SQLException {
             steps.requireWithin(schema.scope());
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            if (adoptCopy && schema.scope() != Scope.ALL) {
+                throw new UsageError("--adopt-copy is not needed with --only inbox, because an inbox has no owner");
+            }
+            TailraceConfig loadedConfig = adoptCopy
+                    ? config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA)
+                    : config.readAndProbe(ServerProbe.POSTGRES);
             PrintWriter out = out();
             int exitCode = ExitCodes.OK;
             for (TailraceConfig singleSource : loadedConfig.eachSource()) {
@@ -101,6 +114,10 @@ public final class DbVerbs extends Verb.Group {
                     Sessions.of(singleSource.source(), SessionPurpose.SCHEMA).open()) {
                 Ownership ownership = Ownership.of(
                         singleSource.namespace(), singleSource.source().name());
+                List<String> adopted = adoptCopy
+                        ? new AdoptCopyStep(singleSource, ownership, line -> err.println(prefix + line)).run(connection)
+                        : List.of();
+                adopted.forEach(line -> out.println(prefix + line));
                 MigrationReport report = Schema.migrate(
                         connection,
                         singleSource.source().tables(),
@@ -122,7 +139,7 @@ public final class DbVerbs extends Verb.Group {
                 List<String> stepped =
                         steps.run(connection, singleSource.source().tables(), line -> err.println(prefix + line));
                 stepped.forEach(line -> out.println(prefix + line));
-                if (!report.changed() && !partitioned && stepped.isEmpty()) {
+                if (!report.changed() && !partitioned && stepped.isEmpty() && adopted.isEmpty()) {
                     out.println(prefix + "the database is up to date");
                 }
                 report.notes().forEach(note -> err.println("note: " + prefix + note));

@@ -73,6 +73,7 @@ public final class ReconcileVerb extends Verb.OnOneSource {
         }
         TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES);
         Optional<SubscriptionConfig> only = Optional.ofNullable(subscription).map(name -> find(name, loadedConfig));
+        refuseCopy(loadedConfig);
         List<Reconciliation.Counts> counts;
         try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
             TopicLosses losses = new TopicLosses(loadedConfig);

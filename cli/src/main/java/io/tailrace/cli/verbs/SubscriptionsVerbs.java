@@ -61,6 +61,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
         @Override
         public Integer call() {
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            refuseCopy(loadedConfig);
             SubscriptionCleaner.RemainingState found;
             try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
                 found = new SubscriptionCleaner(loadedConfig, name).forget(operator.toRequest(dryRun));
@@ -130,6 +131,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
                 throw new UsageError("--round must be 1 or more");
             }
             TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            refuseCopy(loadedConfig);
             Map<Outcome, Long> counts;
             try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
                 counts = new SubscriptionRerun(loadedConfig, name).run(window, round, dryRun);

@@ -5,7 +5,10 @@ import io.tailrace.cli.options.SingleSourceOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.CopyGuard;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -58,5 +61,12 @@ public abstract class Verb implements Callable<Integer> {
                             .distinct()
                             .collect(Collectors.joining(", ")));
         }
+    }
+
+    /** Guards a verb that changes the topics according to the tables. */
+    static void refuseCopy(TailraceConfig config) {
+        CopyGuard.doubt(config).ifPresent(reason -> {
+            throw new StartRefused(reason);
+        });
     }
 }

@@ -11,6 +11,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.operations.CopyGuard;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.EventResender;
@@ -160,6 +161,9 @@ public final class VerifyVerb extends Verb.WithOutput {
                 },
                 () -> engineRefusal(source));
         VerifyRecords records = new VerifyRecords(source);
+        if (resend || accept != null) {
+            refuseCopy(source);
+        }
         if (resend) {
             resend(source, () -> verifier.run(request));
         } else if (accept != null) {
@@ -167,7 +171,7 @@ public final class VerifyVerb extends Verb.WithOutput {
         }
         Optional<VerifyRecords.State> state = readState(records);
         VerifyReport report = verifier.run(request);
-        state.ifPresent(each -> settle(records, each, report));
+        state.filter(each -> CopyGuard.doubt(source).isEmpty()).ifPresent(each -> settle(records, each, report));
         return report;
     }
 

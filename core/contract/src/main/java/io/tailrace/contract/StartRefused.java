@@ -12,6 +12,11 @@ public final class StartRefused extends RuntimeException {
     public static final String MIGRATION_ADVICE = "run tailrace db migrate, set tailrace.migrate=true in Spring Boot,"
             + " call migrate() on Tailrace.Builder, or add tailrace-migrations to Flyway or Liquibase";
 
+    /** The fix for a copied database. It precedes any advice that would let a copy take the original's place. */
+    public static final String COPY_ADVICE =
+            "If this database is a copy, as for staging, give it a namespace of its own"
+                    + " and run tailrace db migrate --adopt-copy";
+
     private static final long serialVersionUID = 1L;
 
     public StartRefused(String problem) {

@@ -37,6 +37,15 @@ record ExistingSlot(
                 name);
     }
 
+    /** @throws StartRefused if the slot belongs to another database, as the original's does for a copy on its server */
+    void requireOwnDatabase(Connection connection) throws SQLException {
+        if (database != null && !database.equals(connection.getCatalog())) {
+            throw new StartRefused(
+                    "slot %s belongs to database %s of this server. %s. Otherwise see tailrace engine check"
+                            .formatted(name, database, StartRefused.COPY_ADVICE));
+        }
+    }
+
     /** @throws StartRefused unless this is a valid, permanent pgoutput slot of the connected database */
     void requireUsable(Connection connection) throws SQLException {
         if (!"pgoutput".equals(plugin) || !connection.getCatalog().equals(database) || temporary || lost) {

@@ -77,8 +77,8 @@ final class Migrator {
             if (ExistingSlot.read(connection, ownership.slot())
                     .filter(slot -> !slot.lost())
                     .isEmpty()) {
-                notes.add("slot %s is lost, so no rows reach Kafka. Fix: tailrace engine recover --from-table"
-                        .formatted(ownership.slot()));
+                notes.add("slot %s is lost, so no rows reach Kafka. %s. Otherwise: tailrace engine recover --from-table"
+                        .formatted(ownership.slot(), StartRefused.COPY_ADVICE));
             }
         }
         for (RoleGrant wanted : grants) {
@@ -196,9 +196,9 @@ final class Migrator {
                 .orElse(List.of());
         if (!mismatches.isEmpty()) {
             throw new StartRefused(
-                    ("these tables belong to %s. A second engine on them would publish every row twice. Fix: configure the "
+                    ("these tables belong to %s. A second engine on them would publish every row twice. %s. Otherwise configure the "
                                     + "owner's namespace, slot and publication, or use other tables")
-                            .formatted(String.join("; ", mismatches)));
+                            .formatted(String.join("; ", mismatches), StartRefused.COPY_ADVICE));
         }
     }
 
@@ -226,10 +226,11 @@ final class Migrator {
                     "the publication does not match this release; rows committed since it was altered may not have been published");
         } else if (Source.read(connection, tables).isPresent()) {
             throw new StartRefused(
-                    ("publication %s no longer exists; rows committed since it was dropped are not captured. Fix: recreate it "
+                    ("publication %s no longer exists; rows committed since it was dropped are not captured. %s. Otherwise recreate it "
                                     + "with %s, then publish the missed rows: tailrace engine recover --from-table")
                             .formatted(
                                     ownership.publication(),
+                                    StartRefused.COPY_ADVICE,
                                     template.fillResource("publication.sql")
                                             .replaceAll("(?m)^--.*\n", "")
                                             .replaceAll("\\s+", " ")
@@ -246,11 +247,12 @@ final class Migrator {
         if (source.isPresent()) {
             if (slot.isEmpty()) {
                 throw new StartRefused(
-                        ("slot %s, created at %s, no longer exists: rows committed since it was last read are not in Kafka. Fix: "
+                        ("slot %s, created at %s, no longer exists: rows committed since it was last read are not in Kafka. %s. Otherwise "
                                         + "list them with tailrace engine recover --from-table --dry-run, then publish them with tailrace engine "
                                         + "recover --from-table. Recreating the slot by hand would leave a gap")
-                                .formatted(ownership.slot(), source.get().slotCreatedLsn()));
+                                .formatted(ownership.slot(), source.get().slotCreatedLsn(), StartRefused.COPY_ADVICE));
             }
+            slot.get().requireOwnDatabase(connection);
             return;
         }
         // Grants follow the source row, so the tables should be empty. A new slot would miss existing rows.

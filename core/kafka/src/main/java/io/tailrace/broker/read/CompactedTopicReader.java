@@ -88,7 +88,16 @@ public final class CompactedTopicReader {
      * not compacted and can hold a gigabyte of superseded records.
      */
     public Optional<LatestRecord> read(Bytes key, Duration timeout) {
-        try (TopicScanner scan = new TopicScanner(kafka, Map.of())) {
+        return readAndClose(new TopicScanner(kafka, Map.of()), key, timeout);
+    }
+
+    /** Like {@link #read(Bytes, Duration)}, but waits for no transaction, and may return an aborted record. */
+    Optional<LatestRecord> readUncommitted(Bytes key, Duration timeout) {
+        return readAndClose(TopicScanner.uncommitted(kafka), key, timeout);
+    }
+
+    private Optional<LatestRecord> readAndClose(TopicScanner scan, Bytes key, Duration timeout) {
+        try (scan) {
             Map<TopicPartition, Long> ends = AdminCalls.highWatermarks(kafka, scan.partitions(topic));
             for (long window = INITIAL_SEARCH_WINDOW; ; window *= WINDOW_GROWTH_FACTOR) {
                 Map<TopicPartition, Long> from = scan.offsetsBefore(ends, window);

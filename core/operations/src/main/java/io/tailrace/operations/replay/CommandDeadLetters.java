@@ -54,6 +54,7 @@ final class CommandDeadLetters {
             FROM (SELECT id, %s AS failure FROM %s WHERE id = ? FOR UPDATE SKIP LOCKED) c""";
 
     private final DeadCommandReader rows;
+    private final OverlookedCommands overlooked;
     private final CommandAdmin commands;
     private final TailraceConfig config;
     private final OperatorRequest request;
@@ -64,6 +65,7 @@ final class CommandDeadLetters {
     CommandDeadLetters(
             TailraceConfig config, OperatorRequest request, Function<DeadLetterFilter, List<DeadLetter>> letterReader) {
         this.rows = new DeadCommandReader(config.source());
+        this.overlooked = new OverlookedCommands(config.source());
         this.commands = new CommandAdmin(config.source());
         this.config = config;
         this.request = request;
@@ -114,8 +116,10 @@ final class CommandDeadLetters {
     }
 
     ActionReport replay(List<DeadLetter> letters, Replay.Conditions conditions) {
-        Function<List<DeadLetter>, List<LetterResult>> plan =
-                batch -> conditions.countsNewer() ? countNewer(evaluate(batch)) : evaluate(batch);
+        Function<List<DeadLetter>, List<LetterResult>> plan = batch -> {
+            List<LetterResult> evaluated = overlooked.plan(evaluate(batch));
+            return conditions.countsNewer() ? countNewer(evaluated) : evaluated;
+        };
         if (request.dryRun()) {
             return ActionReport.complete(request, plan.apply(letters));
         }
@@ -278,6 +282,9 @@ final class CommandDeadLetters {
             throws SQLException {
         if (!mayBeRequeued(evaluated)) {
             return evaluated;
+        }
+        if (overlooked.requeue(connection, evaluated.letter())) {
+            return evaluated.withOutcome(Outcome.REPLAYED);
         }
         UUID id = evaluated.letter().uuid().orElseThrow();
         TableNames tables = config.source().tables();

@@ -3,6 +3,7 @@ package io.tailrace.operations.replay;
 import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.CopyGuard;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
@@ -44,6 +45,9 @@ public final class DeadLetterAdmin {
     private final AtomicLong freeIndexBytes;
     private final Map<String, DeadLetterReader> readers = new ConcurrentHashMap<>();
     private final Map<String, DeadLetterCatalog> catalogs = new ConcurrentHashMap<>();
+
+    /** Spares each step of a paced replay the check. */
+    private volatile boolean knownAsOriginal;
 
     public DeadLetterAdmin(TailraceConfig config) {
         this(config, (long) (Runtime.getRuntime().maxMemory() * INDEX_HEAP_SHARE));
@@ -175,6 +179,7 @@ public final class DeadLetterAdmin {
             OperatorRequest request,
             int batchRows,
             Replay.Conditions conditions) {
+        requireOriginal(channel, request);
         if (channel.equals(Topics.COMMANDS)) {
             List<DeadLetter> letters = conditions.select(listWithoutPayloads(channel, filter));
             return CommandDeadLetters.bySource(
@@ -200,7 +205,9 @@ public final class DeadLetterAdmin {
      * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport discard(String channel, DeadLetterFilter filter, OperatorRequest request) {
-        return new DeadLetterActions(config, reader(channel), request).discard(requireCriteria(filter, "discard"));
+        requireCriteria(filter, "discard");
+        requireOriginal(channel, request);
+        return new DeadLetterActions(config, reader(channel), request).discard(filter);
     }
 
     /**
@@ -215,15 +222,24 @@ public final class DeadLetterAdmin {
      * @throws OperationFailedException if the database is unreachable
      */
     public ActionReport skip(String channel, DeadLetterFilter filter, OperatorRequest request) {
-        return new DeadLetterActions(config, reader(channel), request).skip(requireCriteria(filter, "skip"));
+        requireCriteria(filter, "skip");
+        requireOriginal(channel, request);
+        return new DeadLetterActions(config, reader(channel), request).skip(filter);
     }
 
-    private static DeadLetterFilter requireCriteria(DeadLetterFilter filter, String action) {
+    /** The router's own dead letters have no row, and can be changed without a database. */
+    private void requireOriginal(String channel, OperatorRequest request) {
+        if (!knownAsOriginal && !request.dryRun() && !channel.equals(Topics.EVENTS)) {
+            CopyGuard.requireOriginal(config);
+            knownAsOriginal = true;
+        }
+    }
+
+    private static void requireCriteria(DeadLetterFilter filter, String action) {
         if (!filter.hasCriteria()) {
             throw new IllegalArgumentException(
                     "name the rows to " + action + ": an empty selection would match all dead letters");
         }
-        return filter;
     }
 
     /**

@@ -13,6 +13,7 @@ import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.CopyGuard;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.upkeep.UpkeepMetrics.Job;
@@ -186,6 +187,7 @@ public final class Upkeep implements Part {
         try {
             Optional<Connection> session = lock.tryAcquire();
             if (session.isPresent()) {
+                CopyGuard.requireOriginal(config);
                 if (!active) {
                     LOG.info(
                             "This instance now runs upkeep, which deletes old finished"

@@ -1,0 +1,98 @@
+package io.tailrace.engine.publish;
+
+import io.tailrace.broker.read.NewestPosition;
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.postgres.CopyCheck;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import io.tailrace.postgres.format.PositionJson;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.kafka.common.errors.InterruptException;
+
+/**
+ * Refuses to take the position from the running engine of another database. The lease cannot prevent that, because a
+ * copy has a lease of its own. Call it before the producer is fenced, and only while no engine of this database can run.
+ * Stateless.
+ */
+public record RivalEngineCheck(TailraceConfig config) {
+
+    /** A running engine writes its position with each heartbeat. */
+    private static final int SILENT_HEARTBEATS = 3;
+
+    private static final int LOOKS_PER_HEARTBEAT = 4;
+
+    /** For an engine. It does not wait after a restart of the server, and counts the time that a failover has taken. */
+    public void beforeStart() throws SQLException {
+        Optional<NewestPosition> last = read();
+        if (last.isPresent()) {
+            CopyCheck database = readDatabase();
+            if (database.doubt(last.map(NewestPosition::json)).isPresent()) {
+                long ageMs = Math.max(0, database.nowMs() - last.get().timestampMs());
+                awaitSilence(last, silence().minusMillis(ageMs), database.nowMs());
+            }
+        }
+    }
+
+    /** For a step that replaces the position. No later check would stop it, so it takes neither shortcut. */
+    public void beforeReplacing() throws SQLException {
+        Optional<NewestPosition> last = read();
+        if (last.isPresent()) {
+            CopyCheck database = readDatabase();
+            if (database.doubt(last.map(NewestPosition::json)).isPresent()
+                    || database.isOfOtherServerRun(last.get().json())) {
+                awaitSilence(last, silence(), database.nowMs());
+            }
+        }
+    }
+
+    /** The engine of a primary that has just died may still publish what it had read. It has no new commits, and soon ends. */
+    private void awaitSilence(Optional<NewestPosition> first, Duration wait, long beginMs) {
+        Deadline drained = Deadline.after(silence());
+        Deadline silent = Deadline.after(wait);
+        Optional<NewestPosition> seen = first;
+        for (boolean done = silent.isExpired(); !done; ) {
+            if (!new StopSignal().sleep(config.engine().heartbeatInterval().dividedBy(LOOKS_PER_HEARTBEAT))) {
+                throw new InterruptException("interrupted while watching the position");
+            }
+            done = silent.isExpired();
+            Optional<NewestPosition> now = read();
+            if (now.isPresent() && !now.equals(seen)) {
+                if (drained.isExpired()
+                        || PositionJson.findReadUpToMs(now.get().json()).orElse(0) > beginMs) {
+                    throw refusal();
+                }
+                seen = now;
+                silent = Deadline.after(silence());
+                done = false;
+            }
+        }
+    }
+
+    private StartRefused refusal() {
+        return new StartRefused(
+                ("The engine of another database is running in namespace '%s': it keeps writing the position of slot %s."
+                                + " %s. Only if this database replaces the other one, shut that down first")
+                        .formatted(config.namespace(), config.slot(), StartRefused.COPY_ADVICE));
+    }
+
+    private Duration silence() {
+        return config.engine().heartbeatInterval().multipliedBy(SILENT_HEARTBEATS);
+    }
+
+    private Optional<NewestPosition> read() {
+        return NewestPosition.read(config, config.slot());
+    }
+
+    private CopyCheck readDatabase() throws SQLException {
+        try (Connection connection =
+                Sessions.of(config.source(), SessionPurpose.ENGINE).open()) {
+            return CopyCheck.read(connection, config);
+        }
+    }
+}

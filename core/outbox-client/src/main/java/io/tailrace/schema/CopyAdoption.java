@@ -1,0 +1,123 @@
+package io.tailrace.schema;
+
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.name.TableNames;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * The database's half of {@code db migrate --adopt-copy}, which gives a copied database a new owner. It is not meant for
+ * applications, because only Kafka can tell a copy from an original that has lost its slot. Not thread-safe.
+ *
+ * <p>The copied work ends before the slot exists, because executors wait for that slot. The owner is recorded last, so
+ * an interrupted adoption can be repeated.
+ */
+public final class CopyAdoption {
+
+    private final Connection connection;
+    private final TableNames tables;
+    private final Ownership ownership;
+
+    /**
+     * @param connection as for {@link Schema#migrate}
+     * @param ownership the new owner
+     */
+    public CopyAdoption(Connection connection, TableNames tables, Ownership ownership) {
+        this.connection = connection;
+        this.tables = tables;
+        this.ownership = ownership;
+    }
+
+    /** Returns the recorded owner; empty if the tables are missing or have none. */
+    public Optional<Source> owner() throws SQLException {
+        return SchemaJdbc.exists(
+                        connection,
+                        "SELECT WHERE pg_catalog.to_regclass(?) IS NOT NULL",
+                        tables.qualified(TableNames.SOURCE))
+                ? Source.read(connection, tables)
+                : Optional.empty();
+    }
+
+    /** Whether this database has the owner's slot. Of all copies, only a copy of the server's files has. */
+    public boolean hasSlotOf(Ownership owner) throws SQLException {
+        String database = connection.getCatalog();
+        return ExistingSlot.read(connection, owner.slot())
+                .filter(slot -> database.equals(slot.database()))
+                .isPresent();
+    }
+
+    /**
+     * Upgrades the schema, ends the copied work, and replaces publication, slot and owner.
+     *
+     * @return a line for each change
+     * @throws StartRefused with nothing changed, if the database may be the original or the new slot is taken
+     */
+    public List<String> run(Ownership former, Consumer<String> progress) throws SQLException {
+        refuseOriginal(former);
+        refuseTakenSlot();
+        MigrationPrerequisites.require(connection, tables, Scope.ALL, ownership.slot());
+        List<String> changes = new ArrayList<>(
+                new Migrator(connection, tables, Scope.ALL, former, MigrationLock.MAX_ATTEMPTS, progress)
+                        .update(List.of(), false)
+                        .done());
+        SqlTemplate template = SqlTemplate.of(tables).with(ownership);
+        MigrationLock lock = new MigrationLock(connection, tables.schema(), MigrationLock.MAX_ATTEMPTS, progress);
+        lock.runExclusively(() -> {
+            lock.runWithRetries("ending the copied work", () -> {
+                SchemaJdbc.run(connection, template.fillResource("adopt_copy.sql"));
+                for (Ownership each : List.of(former, ownership)) {
+                    SchemaJdbc.run(connection, "DROP PUBLICATION IF EXISTS " + TableNames.quoted(each.publication()));
+                }
+                SchemaJdbc.run(connection, template.fillResource("publication.sql"));
+            });
+            lock.runWithTimeout("creating the slot", () -> replaceSlotAndSource(template));
+        });
+        changes.add(
+                "cancelled the copy's unfinished commands and inbox rows, deleted its events, and stopped its schedules");
+        changes.add("adopted the copy of namespace %s: namespace %s, slot %s"
+                .formatted(former.namespace(), ownership.namespace(), ownership.slot()));
+        return changes;
+    }
+
+    private void replaceSlotAndSource(SqlTemplate template) throws SQLException {
+        // A dump that was restored over an earlier copy has left its rows in that copy's slot.
+        if (hasSlotOf(ownership)) {
+            SchemaJdbc.exists(connection, "SELECT pg_catalog.pg_drop_replication_slot(?)", ownership.slot());
+        }
+        SchemaJdbc.run(connection, template.fillResource("slot.sql"));
+        SchemaJdbc.run(connection, "DELETE FROM " + tables.qualified(TableNames.SOURCE));
+        SchemaJdbc.run(connection, template.fillResource("source.sql"));
+    }
+
+    private void refuseOriginal(Ownership former) throws SQLException {
+        if (!hasSlotOf(former)) {
+            return;
+        }
+        String text = isActive(former)
+                ? "this database is no copy: an engine of namespace %s reads its slot %s. Fix: point source.host and source.database to the copy"
+                : "this database may be the original of namespace %s, because it has the slot %s. Check source.host and"
+                        + " source.database. Only if this server was started from a disk snapshot of the original, run on it"
+                        + " SELECT pg_drop_replication_slot('%<s'), and adopt it again";
+        throw new StartRefused(text.formatted(former.namespace(), former.slot()));
+    }
+
+    private void refuseTakenSlot() throws SQLException {
+        Optional<ExistingSlot> slot = ExistingSlot.read(connection, ownership.slot());
+        if (slot.isPresent()) {
+            slot.get().requireOwnDatabase(connection);
+        }
+        if (isActive(ownership)) {
+            throw new StartRefused("an engine still reads slot %s of this database. Fix: stop the copy's parts first"
+                    .formatted(ownership.slot()));
+        }
+    }
+
+    private boolean isActive(Ownership owner) throws SQLException {
+        return SchemaJdbc.exists(
+                connection, "SELECT FROM pg_catalog.pg_replication_slots WHERE slot_name = ? AND active", owner.slot());
+    }
+}
