@@ -12,8 +12,12 @@ import io.tailrace.postgres.format.PositionJson;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.errors.InterruptException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Refuses to take the position from the running engine of another database. The lease cannot prevent that, because a
@@ -22,10 +26,15 @@ import org.apache.kafka.common.errors.InterruptException;
  */
 public record RivalEngineCheck(TailraceConfig config) {
 
+    private static final Logger LOG = LoggerFactory.getLogger(RivalEngineCheck.class);
+
+    /** Rare heartbeats must not prolong a failover. The engine still checks the WAL afterwards. */
+    private static final Duration LONGEST_SILENCE_AT_START = Duration.ofSeconds(15);
+
     /** A running engine writes its position with each heartbeat. */
     private static final int SILENT_HEARTBEATS = 3;
 
-    private static final int LOOKS_PER_HEARTBEAT = 4;
+    private static final int LOOKS = 10;
 
     /** For an engine. It does not wait after a restart of the server, and counts the time that a failover has taken. */
     public void beforeStart() throws SQLException {
@@ -34,7 +43,8 @@ public record RivalEngineCheck(TailraceConfig config) {
             CopyCheck database = readDatabase();
             if (database.doubt(last.map(NewestPosition::json)).isPresent()) {
                 long ageMs = Math.max(0, database.nowMs() - last.get().timestampMs());
-                awaitSilence(last, silence().minusMillis(ageMs), database.nowMs());
+                Duration silence = Collections.min(List.of(silence(), LONGEST_SILENCE_AT_START));
+                awaitSilence(last, silence, ageMs, database.nowMs());
             }
         }
     }
@@ -46,18 +56,22 @@ public record RivalEngineCheck(TailraceConfig config) {
             CopyCheck database = readDatabase();
             if (database.doubt(last.map(NewestPosition::json)).isPresent()
                     || database.isOfOtherServerRun(last.get().json())) {
-                awaitSilence(last, silence(), database.nowMs());
+                awaitSilence(last, silence(), 0, database.nowMs());
             }
         }
     }
 
     /** The engine of a primary that has just died may still publish what it had read. It has no new commits, and soon ends. */
-    private void awaitSilence(Optional<NewestPosition> first, Duration wait, long beginMs) {
-        Deadline drained = Deadline.after(silence());
-        Deadline silent = Deadline.after(wait);
+    private void awaitSilence(Optional<NewestPosition> first, Duration silence, long ageMs, long beginMs) {
+        LOG.info(
+                "The position may come from another database; waiting until it has been unchanged for {} s: slot={}",
+                silence.toSeconds(),
+                config.slot());
+        Deadline drained = Deadline.after(silence);
+        Deadline silent = Deadline.after(silence.minusMillis(ageMs));
         Optional<NewestPosition> seen = first;
         for (boolean done = silent.isExpired(); !done; ) {
-            if (!new StopSignal().sleep(config.engine().heartbeatInterval().dividedBy(LOOKS_PER_HEARTBEAT))) {
+            if (!new StopSignal().sleep(silence.dividedBy(LOOKS))) {
                 throw new InterruptException("interrupted while watching the position");
             }
             done = silent.isExpired();
@@ -68,7 +82,7 @@ public record RivalEngineCheck(TailraceConfig config) {
                     throw refusal();
                 }
                 seen = now;
-                silent = Deadline.after(silence());
+                silent = Deadline.after(silence);
                 done = false;
             }
         }

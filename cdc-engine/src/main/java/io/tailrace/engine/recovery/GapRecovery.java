@@ -118,10 +118,10 @@ public final class GapRecovery {
             if (!problems.isEmpty()) {
                 throw new StartRefused(problems.stream().map(Problem::text).toList());
             }
-            new RivalEngineCheck(config).beforeReplacing();
             if (request.dryRun()) {
                 return dryRun(assess(topics.ids(), topics::lastPosition));
             }
+            new RivalEngineCheck(config).beforeReplacing();
             EngineTopics.TopicIds ids = topics.ensure(config.topics().autoCreate());
             lease.verifyHeld();
             if (!source.freeSlot()) {

@@ -59,7 +59,7 @@ public record TailraceService(
                         () -> Runtime.getRuntime().halt(CdcEngine.HALT_STATUS)))
                 .toList();
         try (tracing;
-                RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).start(config);
+                RunningParts running = new RunningParts(parts, shutdown.stopTimeout()).startChecked(config);
                 ConfigReloader reloader = watchFile(running);
                 MonitoringServer http = config.http().enabled()
                         ? MonitoringServer.start(config.http(), metrics::scrape, running::all)

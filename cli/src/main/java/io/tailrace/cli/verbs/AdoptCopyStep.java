@@ -1,10 +1,16 @@
 package io.tailrace.cli.verbs;
 
 import io.tailrace.broker.read.NewestPosition;
+import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.route.TopicTemplate;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.RivalEngineCheck;
 import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.postgres.CopyCheck;
@@ -16,14 +22,22 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
  * The step {@code db migrate --adopt-copy} for one source. It makes sure that the configured topics are not the
  * original's, gives the database its new owner, and replaces the position that an earlier copy has left.
  */
 record AdoptCopyStep(TailraceConfig config, Ownership ownership, Consumer<String> progress) {
+
+    /** Under {@code copy/<slot>}, the operations topic names the namespace whose copies may replace each other there. */
+    private static final String MARK = "copy/";
 
     /** Returns a line for each change. A database that is empty or already adopted needs none. */
     List<String> run(Connection connection) throws SQLException {
@@ -48,8 +62,20 @@ record AdoptCopyStep(TailraceConfig config, Ownership ownership, Consumer<String
         }
         List<String> changes = new ArrayList<>();
         if (!owned || started) {
-            refuseTopicsOf(former);
+            adoption.requireCopy(former);
+            boolean keepsNamespace = former.namespace().equals(ownership.namespace());
+            if (keepsNamespace) {
+                refuseTopicsOf(former);
+            } else {
+                refuseDestinationsOf(former);
+            }
             new RivalEngineCheck(config).beforeReplacing();
+            if (keepsNamespace || position.isPresent()) {
+                // It also fails for a principal without the engine's rights, while the database is still unchanged.
+                new EngineTopics(TopicDefaults.fitted(config))
+                        .ensure(config.topics().autoCreate());
+                new OperationsTopic(config).write(MARK, Map.of(ownership.slot(), former.namespace()));
+            }
             changes.addAll(adoption.run(former, progress));
         }
         if (position.isPresent()) {
@@ -65,10 +91,35 @@ record AdoptCopyStep(TailraceConfig config, Ownership ownership, Consumer<String
         return changes;
     }
 
+    /** A route may name a topic outside the namespace, which a new namespace does not change. */
+    private void refuseDestinationsOf(Ownership former) {
+        String operations = new Topics(new Namespace(former.namespace())).operations();
+        Set<String> used;
+        try {
+            used = new OperationsTopic(config.kafka(), operations)
+                    .read(RecordedDestinations.PREFIX)
+                    .keySet();
+        } catch (UnknownTopicOrPartitionException | TopicAuthorizationException separated) {
+            return; // The original is on another cluster, or behind ACLs.
+        }
+        List<String> shared = config.router().routes().rules().stream()
+                .flatMap(rule -> Stream.concat(rule.topic().stream(), rule.legacyTopic().stream()))
+                .flatMap(template -> used.stream().filter(new TopicTemplate(template)::mayName))
+                .distinct()
+                .sorted()
+                .toList();
+        if (!shared.isEmpty()) {
+            throw new StartRefused(
+                    "the copy's routes lead to topics of the original: %s. Fix: give them other topics in router.routes"
+                            .formatted(String.join(", ", shared)));
+        }
+    }
+
     /** Another source name is not enough, because all sources of a namespace share its destinations. */
     private void refuseTopicsOf(Ownership former) {
-        if (former.namespace().equals(ownership.namespace())
-                && NewestPosition.read(config, former.slot()).isPresent()) {
+        if (NewestPosition.read(config, former.slot()).isPresent()
+                && !former.namespace()
+                        .equals(new OperationsTopic(config).read(MARK).get(former.slot()))) {
             throw new StartRefused(
                     ("namespace %s is that of the original, and this Kafka cluster has its position, so the copy would"
                                     + " publish to the original's consumers. Fix: configure another namespace for the copy")

@@ -14,8 +14,8 @@ public final class StartRefused extends RuntimeException {
 
     /** The fix for a copied database. It precedes any advice that would let a copy take the original's place. */
     public static final String COPY_ADVICE =
-            "If this database is a copy, as for staging, give it a namespace of its own"
-                    + " and run tailrace db migrate --adopt-copy";
+            "If this is a copy whose original is still in use, as on staging, give it a namespace"
+                    + " of its own and run tailrace db migrate --adopt-copy, which discards its unfinished work";
 
     private static final long serialVersionUID = 1L;
 

@@ -50,15 +50,20 @@ public final class CopyAdoption {
                 .isPresent();
     }
 
+    /** @throws StartRefused if the database may be the original, or the new slot is taken */
+    public void requireCopy(Ownership former) throws SQLException {
+        refuseOriginal(former);
+        refuseTakenSlot();
+    }
+
     /**
      * Upgrades the schema, ends the copied work, and replaces publication, slot and owner.
      *
      * @return a line for each change
-     * @throws StartRefused with nothing changed, if the database may be the original or the new slot is taken
+     * @throws StartRefused as {@link #requireCopy} does, with nothing changed
      */
     public List<String> run(Ownership former, Consumer<String> progress) throws SQLException {
-        refuseOriginal(former);
-        refuseTakenSlot();
+        requireCopy(former);
         MigrationPrerequisites.require(connection, tables, Scope.ALL, ownership.slot());
         List<String> changes = new ArrayList<>(
                 new Migrator(connection, tables, Scope.ALL, former, MigrationLock.MAX_ATTEMPTS, progress)

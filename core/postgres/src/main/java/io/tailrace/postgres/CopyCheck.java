@@ -18,9 +18,17 @@ import java.util.Optional;
  * @param startMicros when the server was started, in microseconds since 1970
  * @param nowMs the server's time
  * @param walEnd the LSN up to which the server has WAL
- * @param lostOwner whether the tables have a publication of Tailrace, under any namespace, without its slot
+ * @param lostOwner the name of the tables' publication, under any namespace, if this database lacks its slot
+ * @param publication the configured name
  */
-public record CopyCheck(String systemId, long startMicros, long nowMs, long walEnd, Slot slot, boolean lostOwner) {
+public record CopyCheck(
+        String systemId,
+        long startMicros,
+        long nowMs,
+        long walEnd,
+        Slot slot,
+        Optional<String> lostOwner,
+        String publication) {
 
     /** The state of the configured slot, as this database sees it. */
     public enum Slot {
@@ -38,10 +46,10 @@ public record CopyCheck(String systemId, long startMicros, long nowMs, long walE
                 coalesce((SELECT CASE WHEN s.database IS DISTINCT FROM current_database() THEN 'OF_OTHER_DATABASE'
                         WHEN s.active_pid IN (SELECT pid FROM pg_stat_replication) THEN 'STREAMED' ELSE 'IDLE' END
                     FROM pg_replication_slots s WHERE s.slot_name = ?), 'MISSING'),
-                (SELECT bool_and(s.slot_name IS NULL) FROM pg_publication p
+                (SELECT min(p.pubname::text) FROM pg_publication p
                     JOIN pg_publication_rel r ON r.prpubid = p.oid AND r.prrelid = to_regclass(?)
                     LEFT JOIN pg_replication_slots s ON s.slot_name = p.pubname AND s.database = current_database()
-                    WHERE starts_with(p.pubname, 'tailrace_'))""";
+                    WHERE starts_with(p.pubname, 'tailrace_') HAVING count(s.slot_name) = 0)""";
 
     /** Reads the database's side. Call it after the position was read, which is then never beyond the original's WAL. */
     public static CopyCheck read(Connection connection, TailraceConfig config) throws SQLException {
@@ -62,7 +70,8 @@ public record CopyCheck(String systemId, long startMicros, long nowMs, long walE
                         row.getLong(2),
                         Lsn.parse(row.getString(3)),
                         Slot.valueOf(row.getString(4)),
-                        row.getBoolean(5)),
+                        Optional.ofNullable(row.getString(5)),
+                        config.publication()),
                 config.slot(),
                 tables.qualified(tables.internalCommand()));
     }
@@ -92,8 +101,11 @@ public record CopyCheck(String systemId, long startMicros, long nowMs, long walE
         if (slot == Slot.OF_OTHER_DATABASE) {
             return Optional.of("its replication slot belongs to another database of this server");
         }
+        if (lostOwner.filter(name -> !name.equals(publication)).isPresent()) {
+            return Optional.of("its tables belong to another namespace or source, whose replication slot it lacks");
+        }
         if (position.isEmpty()) {
-            return lostOwner
+            return lostOwner.isPresent()
                     ? Optional.of("its tables have no replication slot, and Kafka has no position for them")
                     : Optional.empty();
         }

@@ -7,6 +7,8 @@ import java.util.OptionalInt;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A destination topic name with placeholders that are filled from the event. {@code {context}} is the first name
@@ -43,6 +45,12 @@ public record TopicTemplate(String text) {
                 ? Optional.of("%s is written by Tailrace or by Kafka itself; choose another topic"
                         .formatted(sample.equals(text) ? "this topic" : sample))
                 : Optional.empty();
+    }
+
+    /** Whether some event could lead to this topic. */
+    public boolean mayName(String topic) {
+        return topic.matches(
+                Stream.of(PLACEHOLDER.split(text, -1)).map(Pattern::quote).collect(Collectors.joining(".+")));
     }
 
     private String expand(String context, String name, String version) {

@@ -57,6 +57,7 @@ public final class Upkeep implements Part {
     private final String source;
     private final Rhythm rhythm;
     private final UpkeepLock lock;
+    private final CopyGuard copyGuard;
     private final UpkeepMetrics metrics;
     private final List<LostRowReconciler> reconcilers = new ArrayList<>();
     private final TailraceConfig config;
@@ -88,6 +89,7 @@ public final class Upkeep implements Part {
         this.source = config.source().name();
         this.rhythm = rhythm;
         this.lock = new UpkeepLock(config.source(), min(rhythm.every(), rhythm.everyRetention()));
+        this.copyGuard = new CopyGuard(config);
         this.metrics = new UpkeepMetrics(registry, source, config.channels(), () -> active);
         reconcilers.add(new LostRowReconciler(config, Topics.COMMANDS, rhythm.overdue(), metrics, clock));
         for (String subscription : config.subscriptionNames()) {
@@ -187,7 +189,7 @@ public final class Upkeep implements Part {
         try {
             Optional<Connection> session = lock.tryAcquire();
             if (session.isPresent()) {
-                CopyGuard.requireOriginal(config);
+                copyGuard.check(session.get());
                 if (!active) {
                     LOG.info(
                             "This instance now runs upkeep, which deletes old finished"
