@@ -28,7 +28,7 @@ public final class RecoveryAdvice {
 
     /** Advice for a gap that starts on another cluster or timeline. */
     static String forGapSince(String from, long to) {
-        return describeGap(from, to) + ".\n  " + StartRefused.COPY_ADVICE + ". Do not recover it." + CHOICES;
+        return describeGap(from, to) + ".\n  " + StartRefused.COPY_ADVICE + ". Otherwise recover." + CHOICES;
     }
 
     /** Advice for a gap that can be closed only after the publication is repaired. */
