@@ -14,7 +14,8 @@ import org.springframework.test.context.TestPropertySource;
  * unless {@code tailrace-spring-boot-starter-test} supplies it.
  *
  * <p>A {@link io.tailrace.testing.TailraceTesting} bean runs the handlers in the test's transaction. Its clock is the
- * primary {@link java.time.Clock} bean, and is reset after each test. Tests that share a context must not run in parallel.
+ * primary {@link java.time.Clock} bean unless another is primary, has the zone of the application's clock, and is reset
+ * after each test. Tests that share a context must not run in parallel.
  *
  * <p>Each run detaches the test's JPA entities. Commit callbacks do not run. JPA cannot remove a rollback-only mark, so only
  * the first handler of a test that sets it fails for that reason.

@@ -8,10 +8,19 @@ import io.tailrace.spring.TenantHolder;
 import io.tailrace.spring.settings.SpringSettings;
 import io.tailrace.testing.TailraceTesting;
 import java.time.Clock;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -25,6 +34,8 @@ import org.springframework.core.env.ConfigurableEnvironment;
 @AutoConfiguration
 @Import(OfflineConfiguration.class)
 class TailraceTestAutoConfiguration {
+    private static final String CLOCK_BEAN = "tailraceTestClock";
+
     @Bean(TestBoundaries.SESSION_BEAN)
     TestSession tailraceTestSession(
             TailraceDatabase database, ObjectProvider<TenantHolder> tenants, ObjectProvider<TailraceTesting> testing) {
@@ -49,11 +60,51 @@ class TailraceTestAutoConfiguration {
     }
 
     /** Looks the test clock up on use, because handlers may depend on the clock. */
-    @Bean
+    @Bean(CLOCK_BEAN)
     @Primary
-    Clock tailraceTestClock(ObjectProvider<TailraceTesting> testing, ContextState context) {
+    Clock tailraceTestClock(
+            ObjectProvider<TailraceTesting> testing, ContextState context, ConfigurableListableBeanFactory beans) {
         InstantSource source = () -> (context.ready ? testing.getObject().clock() : Clock.systemUTC()).instant();
-        return source.withZone(ZoneOffset.UTC);
+        return new Clock() {
+            @Override
+            public Instant instant() {
+                return source.instant();
+            }
+
+            @Override
+            public ZoneId getZone() {
+                return otherClocks(beans)
+                        // A clock that is derived from this one has no zone of its own.
+                        .filter(name ->
+                                !List.of(beans.getDependenciesForBean(name)).contains(CLOCK_BEAN))
+                        .findFirst()
+                        .map(name -> beans.getBean(name, Clock.class).getZone())
+                        .orElse(ZoneOffset.UTC);
+            }
+
+            @Override
+            public Clock withZone(ZoneId zone) {
+                return source.withZone(zone);
+            }
+        };
+    }
+
+    @Bean
+    static BeanFactoryPostProcessor tailraceTestClockGivesWay() {
+        return beans -> {
+            if (otherClocks(beans)
+                    .filter(beans::containsBeanDefinition)
+                    .anyMatch(name -> beans.getBeanDefinition(name).isPrimary())) {
+                beans.getBeanDefinition(CLOCK_BEAN).setPrimary(false);
+            }
+        };
+    }
+
+    /** The bean {@code clock} comes first, because Spring chooses among several by the parameter's name. */
+    private static Stream<String> otherClocks(ListableBeanFactory beans) {
+        return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, Clock.class, true, false))
+                .filter(name -> !name.equals(CLOCK_BEAN))
+                .sorted(Comparator.comparing(name -> !name.equals("clock")));
     }
 
     @Bean

@@ -1,11 +1,14 @@
 package io.tailrace.spring.dev;
 
 import io.tailrace.contract.StartRefused;
+import io.tailrace.spring.MigrationGuard;
 import io.tailrace.spring.TailraceTemplate;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +19,7 @@ import org.springframework.boot.logging.LogLevel;
 import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 
@@ -26,6 +30,12 @@ import org.springframework.core.env.MapPropertySource;
 final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
     /** Not below {@code tailrace.}, because it is no setting. */
     static final String PIPELINE_TEST = "io.tailrace.pipeline-test";
+
+    private static final String PROPERTIES = "tailraceLocalServers";
+
+    /** The property sources of the local servers, of {@code @DynamicPropertySource} and of containers. */
+    private static final Set<String> OF_THIS_RUN =
+            Set.of(PROPERTIES, "Dynamic Test Properties", "testcontainersPropertySource");
 
     /** The logger of handlers' stack traces. */
     private static final String FAILURES = "tailrace.failures";
@@ -41,12 +51,15 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
     public void onApplicationEvent(ApplicationPreparedEvent event) {
         ConfigurableApplicationContext context = event.getApplicationContext();
         context.addBeanFactoryPostProcessor(beans -> {
-            if (beans.getBeanNamesForType(TailraceTemplate.class, true, false).length == 0) {
-                return;
-            }
-            if (context.getEnvironment().containsProperty(PIPELINE_TEST)) {
+            boolean hasTailrace = beans.getBeanNamesForType(TailraceTemplate.class, true, false).length > 0;
+            boolean isPipelineTest = context.getEnvironment().containsProperty(PIPELINE_TEST);
+            if (isPipelineTest && hasTailrace) {
                 startForTest(context);
-            } else if (!Project.isTestOrBuildStep()) {
+            } else if (isPipelineTest) {
+                guard(
+                        context,
+                        "@TailracePipelineTest starts no servers while Tailrace is inactive, so check tailrace.enabled, and mark one of several data sources with @TailraceDataSource");
+            } else if (hasTailrace && !Project.isTestOrBuildStep()) {
                 startForRun(context, event.getSpringApplication().getMainApplicationClass());
             }
         });
@@ -106,9 +119,33 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
             throw new StartRefused("%s asks for local servers, but %s connects to another server: remove one of the two"
                     .formatted(request, connection));
         });
-        own.dataSource()
-                .ifPresent(bean -> LOG.warn("The local PostgreSQL is used only if " + bean
-                        + " takes its address and user from spring.datasource.url and spring.datasource.username."));
+        guard(
+                context,
+                "give it the URL ${spring.datasource.url} and the user ${spring.datasource.username} where you use "
+                        + request);
+    }
+
+    private static void guard(ConfigurableApplicationContext context, String advice) {
+        context.getBeanFactory()
+                .addBeanPostProcessor(new MigrationGuard(
+                        context.getBeanFactory(),
+                        url -> isNamedIn(Set.of(PROPERTIES), context, url),
+                        url -> isNamedIn(OF_THIS_RUN, context, url),
+                        advice));
+    }
+
+    /** Whether one of these property sources has a URL of the same server. */
+    private static boolean isNamedIn(Set<String> sources, ConfigurableApplicationContext context, String url) {
+        return context.getEnvironment().getPropertySources().stream()
+                .filter(source -> sources.contains(source.getName()))
+                .flatMap(source -> source instanceof EnumerablePropertySource<?> listed
+                        ? Stream.of(listed.getPropertyNames()).map(name -> String.valueOf(source.getProperty(name)))
+                        : Stream.empty())
+                .anyMatch(value -> serverOf(value).equals(serverOf(url)));
+    }
+
+    private static String serverOf(String url) {
+        return url.replaceFirst("(?s)^jdbc:[^/]*//([^/?]*).*", "//$1");
     }
 
     private static synchronized ServersProcess startOrReuse(Path data, String settings) {
@@ -131,9 +168,7 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
         Map<String, Object> properties =
                 new OwnServers(context.getEnvironment(), context.getBeanFactory()).replacedBy(local);
         properties.putAll(settings.applyTo(local));
-        context.getEnvironment()
-                .getPropertySources()
-                .addFirst(new MapPropertySource("tailraceLocalServers", properties));
+        context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(PROPERTIES, properties));
         if (!context.getEnvironment().containsProperty("logging.level." + FAILURES)) {
             LoggingSystem.get(LocalRun.class.getClassLoader()).setLogLevel(FAILURES, LogLevel.DEBUG);
         }

@@ -1,8 +1,11 @@
 package io.tailrace.spring.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
+import io.tailrace.embedded.EmbeddedPostgres;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -13,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.test.context.TestContextManager;
 
 @Tag("servers")
@@ -33,6 +38,36 @@ class PipelineAnnotationTest {
                 "spring.kafka.consumer.bootstrap-servers=127.0.0.1:1"
             })
     static class Annotated {}
+
+    @TailracePipelineTest(
+            classes = {Shop.class, OwnPool.class},
+            properties = "tailrace.migrate=true")
+    static class WithOwnPool {}
+
+    static class OwnPool {
+        static String url = "";
+
+        @Bean
+        HikariDataSource orders() {
+            var pool = new HikariDataSource();
+            pool.setJdbcUrl(url);
+            return pool;
+        }
+    }
+
+    @Test
+    void refusesAPoolOfAnotherDatabaseBeforeItIsMigrated() {
+        try (EmbeddedPostgres staging = EmbeddedPostgres.builder().start()) {
+            OwnPool.url = staging.jdbcUrl();
+            Throwable refusal =
+                    catchThrowable(new TestContextManager(WithOwnPool.class).getTestContext()::getApplicationContext);
+
+            var jdbc = new JdbcTemplate(new DriverManagerDataSource(staging.jdbcUrl()));
+            assertThat(jdbc.queryForList("TABLE pg_replication_slots")).isEmpty();
+            assertThat(jdbc.queryForList("TABLE pg_stat_user_tables")).isEmpty();
+            assertThat(refusal).rootCause().hasMessageContainingAll("the bean orders", "${spring.datasource.url}");
+        }
+    }
 
     @Test
     void deliversByTheApplicationsSettingsOnServersThatEndWithTheContext() {

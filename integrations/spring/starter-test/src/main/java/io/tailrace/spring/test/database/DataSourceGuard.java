@@ -1,12 +1,9 @@
 package io.tailrace.spring.test.database;
 
 import io.tailrace.contract.StartRefused;
+import io.tailrace.spring.MigrationGuard;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -16,13 +13,14 @@ import org.springframework.core.Ordered;
 record DataSourceGuard(DatabaseProperties database) implements BeanFactoryPostProcessor, BeanPostProcessor, Ordered {
     private static final List<String> ADDRESSES = List.of("jdbcUrl", "url", "dataSourceClassName");
 
-    /** Where Spring's wrappers, Hikari and routing data sources keep their targets. */
-    private static final List<String> TARGETS =
-            List.of("targetDataSource", "dataSource", "resolvedDefaultDataSource", "resolvedDataSources");
-
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
         database.beansAreDefined();
+        beans.addBeanPostProcessor(new MigrationGuard(
+                beans,
+                database::isTemporary,
+                database::isTemporary,
+                "read its URL from a property, or set tailrace.test.database=configured to use that database"));
     }
 
     /** Precedes the libraries that wrap a pool. */
@@ -44,20 +42,8 @@ record DataSourceGuard(DatabaseProperties database) implements BeanFactoryPostPr
     }
 
     private boolean isForeign(Object source) {
-        if (source instanceof Map<?, ?> targets) {
-            return targets.values().stream().anyMatch(this::isForeign);
-        }
-        return read(source, TARGETS).anyMatch(this::isForeign)
-                || read(source, ADDRESSES)
-                        .map(Object::toString)
-                        .anyMatch(address -> address.startsWith("org.postgresql.")
-                                || (JdbcUrls.isPostgres(address) && !database.isTemporary(address)));
-    }
-
-    private static Stream<Object> read(Object source, List<String> properties) {
-        BeanWrapper bean = PropertyAccessorFactory.forBeanPropertyAccess(source);
-        return properties.stream()
-                .filter(bean::isReadableProperty)
-                .flatMap(property -> Stream.ofNullable(bean.getPropertyValue(property)));
+        return MigrationGuard.settingsOf(source, ADDRESSES)
+                .anyMatch(address -> address.startsWith("org.postgresql.")
+                        || (MigrationGuard.isPostgres(address) && !database.isTemporary(address)));
     }
 }

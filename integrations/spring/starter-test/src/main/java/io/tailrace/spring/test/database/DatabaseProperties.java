@@ -1,5 +1,6 @@
 package io.tailrace.spring.test.database;
 
+import io.tailrace.spring.MigrationGuard;
 import io.tailrace.testing.postgres.TestDatabase;
 import java.net.URL;
 import java.util.LinkedHashMap;
@@ -41,7 +42,7 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
         this.configuredUrl = given.ofApplication(URL).orElse("");
         Map<String, String> urls = given.postgresUrls();
         // Another kind of database stays, and so do the migrations that belong to it.
-        if (!configuredUrl.startsWith("jdbc:") || isContainerUrl() || JdbcUrls.isPostgres(configuredUrl)) {
+        if (!configuredUrl.startsWith("jdbc:") || isContainerUrl() || MigrationGuard.isPostgres(configuredUrl)) {
             values.put(URL, () -> ofContainer("jdbcUrl").orElseGet(() -> embeddedFor(configuredUrl, configuredUrl)));
             values.put(USER, () -> ofContainer("username").orElse("postgres"));
             values.put(PASSWORD, () -> ofContainer("password").orElse("postgres"));

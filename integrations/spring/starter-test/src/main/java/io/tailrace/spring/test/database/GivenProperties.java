@@ -1,5 +1,6 @@
 package io.tailrace.spring.test.database;
 
+import io.tailrace.spring.MigrationGuard;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -83,7 +84,7 @@ record GivenProperties(ConfigurableEnvironment environment) {
                 }
             });
         }
-        all.values().removeIf(value -> !JdbcUrls.isPostgres(value));
+        all.values().removeIf(value -> !MigrationGuard.isPostgres(value));
         return all;
     }
 

@@ -11,11 +11,6 @@ final class JdbcUrls {
 
     private JdbcUrls() {}
 
-    /** False for a URL with which Testcontainers starts a server. */
-    static boolean isPostgres(String url) {
-        return url.matches("(?s)jdbc:(?!tc:)([\\w-]+:)*postgresql:.*");
-    }
-
     static boolean startsContainer(String url) {
         return url.startsWith("jdbc:tc:");
     }

@@ -2,12 +2,23 @@ package io.tailrace.spring.test.database;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.spring.dev.TailracePipelineTest;
 import io.tailrace.spring.test.AutoConfigureTailrace;
+import io.tailrace.testing.TailraceTesting;
 import io.tailrace.testing.postgres.TestDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -27,10 +38,15 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.test.context.ContextConfiguration;
 import org.springframework.test.context.DynamicPropertyRegistrar;
 import org.springframework.test.context.DynamicPropertyRegistry;
@@ -109,7 +125,16 @@ class TemporaryDatabaseTest {
     void refusesAnAddressInCode() {
         assertThatThrownBy(() -> SpringTests.load(InCode.class))
                 .rootCause()
-                .hasMessageContainingAll("DataSource fixed", "tailrace.test.database=configured");
+                .hasMessageContainingAll("bean fixed", "tailrace.test.database=configured");
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {OwnTool.class, OwnSchemaUpdate.class, Hidden.class, PipelineWithoutTailrace.class})
+    void refusesToMigrateAnotherDatabase(Class<?> test) {
+        Throwable refusal = catchThrowable(() -> SpringTests.load(test).close());
+        assertThat(new JdbcTemplate(staging()).queryForList("TABLE pg_stat_user_tables"))
+                .isEmpty();
+        assertThat(refusal).rootCause().hasMessageContaining("could be migrated");
     }
 
     @Test
@@ -118,6 +143,21 @@ class TemporaryDatabaseTest {
             assertThat(context.getBean(JdbcTemplate.class)
                             .queryForList("SELECT nspname FROM pg_namespace", String.class))
                     .doesNotContain("tailrace");
+        }
+    }
+
+    @Test
+    void clockKeepsTheApplicationsZone() throws SQLException {
+        try (var context = SpringTests.load(InBerlin.class)) {
+            context.getBean(TailraceTesting.class).setClock(Instant.parse("2030-01-31T23:30:00Z"));
+            assertThat(LocalDate.now(context.getBean(Clock.class))).isEqualTo("2030-02-01");
+        }
+    }
+
+    @Test
+    void clockGivesWayToAPrimaryOne() {
+        try (var context = SpringTests.load(OwnClock.class)) {
+            assertThat(context.getBean(Clock.class).instant()).isEqualTo(Instant.EPOCH);
         }
     }
 
@@ -156,6 +196,28 @@ class TemporaryDatabaseTest {
     @JdbcTest(properties = "spring.main.lazy-initialization=true")
     @AutoConfigureTailrace
     static class LazySlice extends Base {}
+
+    @Import(InBerlin.Beans.class)
+    @TestPropertySource(properties = {"tailrace.migrate=false", "spring.flyway.enabled=false"})
+    static class InBerlin extends LazySlice {
+        static class Beans {
+            @Bean
+            Clock clock() {
+                return Clock.system(ZoneId.of("Europe/Berlin"));
+            }
+        }
+    }
+
+    @Import(OwnClock.Fixed.class)
+    static class OwnClock extends InBerlin {
+        static class Fixed {
+            @Bean
+            @Primary
+            Clock fixed() {
+                return Clock.fixed(Instant.EPOCH, ZoneOffset.UTC);
+            }
+        }
+    }
 
     static class WithoutPool {}
 
@@ -226,6 +288,57 @@ class TemporaryDatabaseTest {
         @Override
         public String getPassword() {
             return "unused";
+        }
+    }
+
+    private static DataSource staging() {
+        return new DriverManagerDataSource(inContainer("staging"));
+    }
+
+    @SpringBootTest(classes = OwnTool.Beans.class)
+    static class OwnTool {
+        static class Beans {
+            @Bean(initMethod = "migrate")
+            Flyway flyway() {
+                return Flyway.configure()
+                        .dataSource(inContainer("staging"), "postgres", "")
+                        .locations("none")
+                        .load();
+            }
+        }
+    }
+
+    @SpringBootTest(classes = OwnSchemaUpdate.Beans.class)
+    static class OwnSchemaUpdate {
+        static class Beans {
+            @Bean
+            LocalContainerEntityManagerFactoryBean entities() {
+                var factory = new LocalContainerEntityManagerFactoryBean();
+                factory.setDataSource(staging());
+                factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+                factory.setPackagesToScan("none");
+                factory.getJpaPropertyMap().put("hibernate.hbm2ddl.auto", "update");
+                return factory;
+            }
+        }
+    }
+
+    @TailracePipelineTest(classes = OwnTool.Beans.class)
+    static class PipelineWithoutTailrace {}
+
+    @Import(HiddenAddress.class)
+    @TestPropertySource(properties = "spring.flyway.enabled=false")
+    static class Hidden extends Plain {}
+
+    static class HiddenAddress extends AbstractDataSource {
+        @Override
+        public Connection getConnection() throws SQLException {
+            return staging().getConnection();
+        }
+
+        @Override
+        public Connection getConnection(String user, String password) throws SQLException {
+            return getConnection();
         }
     }
 
