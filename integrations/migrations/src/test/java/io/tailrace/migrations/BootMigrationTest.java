@@ -1,6 +1,7 @@
 package io.tailrace.migrations;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.client.Event;
 import io.tailrace.spring.TailraceDatabase;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
+import liquibase.integration.spring.SpringLiquibase;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.callback.BaseCallback;
 import org.flywaydb.core.api.callback.Callback;
@@ -20,9 +22,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.flyway.autoconfigure.FlywayConfigurationCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -104,6 +108,51 @@ class BootMigrationTest {
         } finally {
             Thread.currentThread().setContextClassLoader(original);
         }
+    }
+
+    static class ReplacedCallbacks extends Shop.Application {
+        @Bean
+        FlywayConfigurationCustomizer customizer() {
+            return flyway -> flyway.callbacks(new Callback[0]);
+        }
+    }
+
+    @Test
+    void migratesFirstAlthoughACustomizerReplacesTheCallbacks(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.start(ReplacedCallbacks.class, "spring.flyway.enabled=true").close();
+        assertThat(shop.captured()).containsExactly("shop.migrated");
+    }
+
+    @Test
+    void liquibaseNeverDropsTailracesTables(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.settings.put("outbox_schema", "public");
+        String[] dropFirst = {"spring.liquibase.enabled=true", "spring.liquibase.drop-first=true"};
+        shop.start(Shop.Application.class, dropFirst).close();
+
+        assertThatThrownBy(() -> shop.start(Shop.Application.class, dropFirst).close())
+                .hasStackTraceContaining("would drop Tailrace's tables");
+        assertThat(shop.query("SELECT event_name FROM public.outbox")).containsExactly("shop.migrated");
+    }
+
+    static class IdleLiquibase extends Shop.Application {
+        @Bean
+        SpringLiquibase liquibase(Environment environment) {
+            var tool = new SpringLiquibase();
+            tool.setDataSource(new DriverManagerDataSource(
+                    environment.getRequiredProperty("spring.datasource.url"), "absent", ""));
+            tool.setShouldRun(false);
+            return tool;
+        }
+    }
+
+    @Test
+    void doesNotUseTheLoginOfALiquibaseThatIsSwitchedOff(Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        shop.start(IdleLiquibase.class, "spring.datasource.username=" + shop.owner)
+                .close();
+        assertThat(shop.query("SELECT namespace FROM tailrace.source")).containsExactly(stack.namespace());
     }
 
     @Test

@@ -1,8 +1,11 @@
 package io.tailrace.spring;
 
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.Logins;
 import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
@@ -10,9 +13,11 @@ import io.tailrace.spring.settings.SpringSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.util.StringUtils;
 
 /**
  * Runs the {@link SchemaUpdate} of a Spring application. It looks its beans up late and never needs the transaction
@@ -40,15 +45,8 @@ final class SpringMigration {
         }
         SchemaUpdate update = newUpdate();
         try (Connection connection = DatabaseChoice.dataSource(context).getConnection()) {
+            requireSource(connection);
             update.run(connection);
-        } catch (SQLException e) {
-            throw refusal(e);
-        }
-    }
-
-    void runForTool(DataSource tool) {
-        try (Connection connection = tool.getConnection()) {
-            runForTool(tool, connection);
         } catch (SQLException e) {
             throw refusal(e);
         }
@@ -73,6 +71,7 @@ final class SpringMigration {
                     }
                 }
             }
+            requireSource(connection);
             update.run(connection);
             done = true;
         } catch (SQLException e) {
@@ -80,10 +79,58 @@ final class SpringMigration {
         }
     }
 
+    /**
+     * Refuses to let Liquibase drop installed tables. It would leave their functions and slot, over which nothing installs.
+     *
+     * @param schema null for the connection's
+     */
+    void refuseDrop(DataSource tool, @Nullable String schema) {
+        if (!canRunEarly(context)) {
+            return;
+        }
+        TableNames tables = tables();
+        try (Connection connection = tool.getConnection()) {
+            if (connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")
+                    && tables.schema().equals(StringUtils.hasText(schema) ? schema : connection.getSchema())
+                    && SchemaUpdate.hasFunctions(connection, tables, Scope.ALL)) {
+                throw new StartRefused(
+                        ("spring.liquibase.drop-first would drop Tailrace's tables in schema %s, but not its functions and its slot:"
+                                        + " turn it off, or start on a new database with another tailrace.source.tables.schema")
+                                .formatted(tables.schema()));
+            }
+        } catch (SQLException e) {
+            throw refusal(e);
+        }
+    }
+
+    /** The executor would refuse such a pool too, but only when a slot is left in its database. */
+    private void requireSource(Connection migrated) {
+        if (!runsExecutor() || !context.containsBean("tailraceConfigLoader")) {
+            return;
+        }
+        SourceConfig source = context.getBean(TailraceConfig.class).sources().get(0);
+        try (Connection configured =
+                Sessions.of(source, SessionPurpose.OPERATOR).open()) {
+            if (!Logins.isSameDatabase(configured, migrated)) {
+                throw new StartRefused(
+                        ("nothing was migrated, because the DataSource does not connect to the source database %s on %s:%s:"
+                                        + " correct its URL, or remove the source's address from Tailrace's settings")
+                                .formatted(source.database(), source.host(), source.port()));
+            }
+        } catch (SQLException e) {
+            // The application's migrations may still have to create the source's role.
+            LOG.log(System.Logger.Level.DEBUG, "The source could not be compared with the DataSource", e);
+        }
+    }
+
+    /** Without the runtime, tailrace.parts keeps its default but nothing runs. */
+    private boolean runsExecutor() {
+        return context.getBeanProvider(TailraceConfig.class).getIfAvailable() != null
+                && context.getBean(TailraceProperties.class).parts().contains(TailraceProperties.Part.EXECUTOR);
+    }
+
     private void grant(SchemaUpdate update, String role) {
-        // Without the runtime, tailrace.parts keeps its default but nothing runs.
-        if (context.getBeanProvider(TailraceConfig.class).getIfAvailable() != null
-                && context.getBean(TailraceProperties.class).parts().contains(TailraceProperties.Part.EXECUTOR)) {
+        if (runsExecutor()) {
             update.grantExecutorTo(role);
         } else {
             update.grantTo(role);

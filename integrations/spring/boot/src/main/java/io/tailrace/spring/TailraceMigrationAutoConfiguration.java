@@ -3,13 +3,22 @@ package io.tailrace.spring;
 import io.tailrace.schema.SchemaUpdate;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import liquibase.Liquibase;
+import liquibase.database.jvm.JdbcConnection;
+import liquibase.integration.spring.Customizer;
 import liquibase.integration.spring.SpringLiquibase;
+import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.callback.Callback;
 import org.flywaydb.core.api.callback.Context;
 import org.flywaydb.core.api.callback.Event;
+import org.flywaydb.core.api.configuration.ClassicConfiguration;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AbstractDependsOnBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -107,6 +116,32 @@ public class TailraceMigrationAutoConfiguration {
             return (Callback)
                     Proxy.newProxyInstance(Callback.class.getClassLoader(), new Class<?>[] {Callback.class}, methods);
         }
+
+        /** A customizer that sets callbacks replaces Boot's list, and so does a class in Flyway's {@code db/callback}. */
+        @Bean
+        static BeanPostProcessor tailraceKeepsFlywayCallback(ConfigurableListableBeanFactory beans) {
+            return new BeanPostProcessor() {
+                @Override
+                public Object postProcessBeforeInitialization(Object bean, String name) {
+                    if (bean instanceof Flyway flyway
+                            && isBoots(beans, name)
+                            && flyway.getConfiguration() instanceof ClassicConfiguration settings) {
+                        Set<Callback> callbacks = new LinkedHashSet<>(List.of(settings.getCallbacks()));
+                        if (callbacks.add(beans.getBean("tailraceFlywayCallback", Callback.class))) {
+                            settings.setCallbacks(callbacks.toArray(Callback[]::new));
+                        }
+                    }
+                    return bean;
+                }
+            };
+        }
+
+        /** The application's own Flyway may run before its pool can connect, which the callback needs. */
+        private static boolean isBoots(ConfigurableListableBeanFactory beans, String name) {
+            return beans.containsBeanDefinition(name)
+                    && String.valueOf(beans.getBeanDefinition(name).getFactoryBeanName())
+                            .startsWith("org.springframework.boot.");
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -119,11 +154,27 @@ public class TailraceMigrationAutoConfiguration {
                 @Override
                 public Object postProcessBeforeInitialization(Object bean, String name) {
                     if (bean instanceof SpringLiquibase liquibase && liquibase.getDataSource() != null) {
-                        migration.getObject().runForTool(liquibase.getDataSource());
+                        migrateBeforeUpdate(liquibase, migration.getObject());
                     }
                     return bean;
                 }
             };
+        }
+
+        /** Liquibase calls its customizer only if it runs, and after it has dropped what it was told to. */
+        private static void migrateBeforeUpdate(SpringLiquibase tool, SpringMigration migration) {
+            if (tool.isDropFirst() && MigrationGuard.migrates(tool)) {
+                migration.refuseDrop(tool.getDataSource(), tool.getDefaultSchema());
+            }
+            Customizer<Liquibase> earlier = tool.getCustomizer();
+            tool.setCustomizer(liquibase -> {
+                if (liquibase.getDatabase().getConnection() instanceof JdbcConnection connection) {
+                    migration.runForTool(tool.getDataSource(), connection.getWrappedConnection());
+                }
+                if (earlier != null) {
+                    earlier.customize(liquibase);
+                }
+            });
         }
     }
 }

@@ -13,6 +13,7 @@ import liquibase.integration.spring.SpringLiquibase;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Starts an executor on an empty database. The module {@code migrations} tests the tools themselves. */
@@ -20,12 +21,34 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 @Tag("ci")
 class MigratedStartTest {
     @Test
+    void migratesNothingIfThePoolIsNotTheSources(Stack stack) {
+        AutoConfigurationTest.BOOT
+                .withConfiguration(AutoConfigurations.of(TailraceMigrationAutoConfiguration.class))
+                .withPropertyValues(
+                        "tailrace.migrate=true",
+                        "tailrace.namespace=" + stack.namespace(),
+                        "tailrace.kafka.bootstrap-servers=" + stack.bootstrapServers(),
+                        "tailrace.source.host=127.0.0.1",
+                        "tailrace.source.port=" + stack.postgres().port(),
+                        "tailrace.source.database=postgres",
+                        "tailrace.source.user=postgres",
+                        "spring.datasource.url=" + stack.jdbcUrl())
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("does not connect to the source database"));
+        assertThat(new JdbcTemplate(new DriverManagerDataSource(stack.jdbcUrl()))
+                        .queryForList("SELECT relname FROM pg_stat_user_tables"))
+                .isEmpty();
+    }
+
+    @Test
     void executorGetsItsRightsFromTheRoleOfTheMigrations(Stack stack) throws Exception {
         String role = stack.namespace() + "_app";
         stack.execute("CREATE ROLE " + role + " LOGIN PASSWORD 'secret'");
         SpringLiquibase tool = new SpringLiquibase();
         tool.setDataSource(new DriverManagerDataSource(stack.jdbcUrl()));
-        tool.setShouldRun(false);
+        tool.setChangeLog("classpath:empty-changelog.yml");
+        tool.setAnalyticsEnabled(false);
         var application = AutoConfigurationTest.BOOT
                 .withConfiguration(AutoConfigurations.of(TailraceMigrationAutoConfiguration.class))
                 .withBean(SpringLiquibase.class, () -> tool)
