@@ -50,7 +50,7 @@ public final class LocalServers implements AutoCloseable {
         AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
         EmbeddedStack stack =
                 EmbeddedStack.start(postgres, broker.quickTransactions().stopOnExit(false), started -> {
-                    // PostgreSQL is a separate process and would outlive the JVM.
+                    // PostgreSQL is a separate process, and its port must be free when the JVM has ended.
                     shutdown.onStopTimeout(started::stopImmediate);
                     try {
                         DevConfig.prepareDatabase(started, config.apply(started));

@@ -60,7 +60,7 @@ final class Terminal implements AutoCloseable {
     private final StringBuilder exports = new StringBuilder();
     private final List<Job> jobs = new CopyOnWriteArrayList<>();
 
-    /** SIGKILL would leave the PostgreSQL of {@code dev} behind. */
+    /** The commands would outlive this JVM. */
     private final Thread stopAtExit =
             new Thread(() -> jobs.forEach(job -> job.process().destroy()));
 

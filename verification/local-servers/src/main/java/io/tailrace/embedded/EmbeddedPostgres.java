@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a PostgreSQL server on the loopback address, configured for logical decoding. Commits are durable, as crash
- * tests require.
+ * tests require. The server ends with this JVM, even if that is killed.
  *
  * <p>The superuser is {@code postgres}, without a password. Thread-safe.
  */
@@ -28,12 +28,14 @@ public final class EmbeddedPostgres extends EmbeddedServer {
 
     private final String version;
     private final Path binDirectory;
+    private final PostgresWatchdog watchdog;
     private boolean running;
 
     private EmbeddedPostgres(Builder builder, Path binDirectory) {
         super("PostgreSQL", "tailrace-postgres-", builder);
         this.version = builder.version;
         this.binDirectory = binDirectory;
+        this.watchdog = new PostgresWatchdog(binDirectory.resolve("pg_ctl"), data, !builder.hasDataDirectory());
     }
 
     /** Defaults: a free port, a temporary data directory, stopped at the latest when the JVM exits. */
@@ -100,14 +102,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
             if (hasDataDirectory()) {
                 throw new IllegalStateException("The data directory would be deleted; call start() instead");
             }
-            EmbeddedPostgres postgres = stopOnExit(false).start();
-            try {
-                PostgresCommand.discardAfterExit(postgres.binDirectory.resolve("pg_ctl"), postgres.data);
-            } catch (IOException e) {
-                postgres.close();
-                throw new EmbeddedStartException("Cannot run /bin/sh, which stops PostgreSQL after this JVM", e);
-            }
-            return postgres;
+            return stopOnExit(false).start();
         }
     }
 
@@ -159,8 +154,17 @@ public final class EmbeddedPostgres extends EmbeddedServer {
     public synchronized void stopImmediate() {
         if (running) {
             runPgCtl("stop", "-w", "-m", "immediate");
-            running = false;
+            setRunning(false);
             LOG.info("PostgreSQL on port {} stopped without a checkpoint", port);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        super.close();
+        // After a failed stop, the watchdog still has work to do.
+        if (!running) {
+            watchdog.report(PostgresWatchdog.State.CLOSED);
         }
     }
 
@@ -178,7 +182,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
                     + ", but the embedded version is " + expected
                     + ". Choose another directory, or remove this one if its data are no longer needed.");
         }
-        // A killed JVM leaves its server running, and two servers would corrupt the directory.
+        // A server survives if its watchdog is killed too, and two servers would corrupt the directory.
         if (isServerAlive()) {
             LOG.warn("PostgreSQL from an earlier run is still using {}; stopping it first", data);
             shutDown();
@@ -212,6 +216,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         List<String> options =
                 new ArrayList<>(List.of("-p " + port, "-c listen_addresses=127.0.0.1", "-c unix_socket_directories="));
         settings.forEach((name, value) -> options.add("-c " + name + "=" + value.replace(" ", "\\ ")));
+        watchdog.report(PostgresWatchdog.State.STARTING);
         Path log = data.resolve("server.log");
         PostgresCommand.Result result = PostgresCommand.run(
                 binDirectory.resolve("pg_ctl"),
@@ -226,11 +231,11 @@ public final class EmbeddedPostgres extends EmbeddedServer {
                         "-t",
                         Integer.toString(START_TIMEOUT_SECONDS),
                         "start"));
+        setRunning(result.exitCode() == 0);
         if (result.exitCode() != 0) {
             throw new EmbeddedStartException("PostgreSQL did not start on port " + port + " in " + data + ":\n"
                     + result.output() + "\n" + lastLines(log));
         }
-        running = true;
         LOG.info("PostgreSQL {} started on port {}, data in {}", version, port, data);
     }
 
@@ -243,8 +248,13 @@ public final class EmbeddedPostgres extends EmbeddedServer {
                     FAST_STOP_TIMEOUT_SECONDS);
             runPgCtl("stop", "-w", "-m", "immediate");
         }
-        running = false;
+        setRunning(false);
         LOG.info("PostgreSQL in {} stopped", data);
+    }
+
+    private void setRunning(boolean value) {
+        running = value;
+        watchdog.report(value ? PostgresWatchdog.State.RUNNING : PostgresWatchdog.State.STOPPED);
     }
 
     private boolean isServerAlive() {

@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PostgresCommand {
 
-    /** The read returns when the JVM's end of the pipe closes. Ctrl-C reaches the whole process group, hence the trap. */
-    private static final String DISCARD = "trap '' HUP INT TERM; data=$1; shift; read line; \"$@\"; rm -rf \"$data\"";
-
     private static final int NOBODY = 65_534;
 
     private static @Nullable Boolean asNobody;
@@ -55,18 +52,7 @@ final class PostgresCommand {
         }
     }
 
-    /** Leaves a shell waiting, which stops the server and deletes its data when this JVM has ended. */
-    static void discardAfterExit(Path pgCtl, Path data) throws IOException {
-        List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", DISCARD, "tailrace-postgres", data.toString()));
-        command.addAll(commandLine(pgCtl, List.of("-D", data.toString(), "stop", "-w", "-m", "immediate")));
-        // The JDK references a running process, so the garbage collector does not close the pipe.
-        new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
-    }
-
-    private static List<String> commandLine(Path program, List<String> arguments) {
+    static List<String> commandLine(Path program, List<String> arguments) {
         List<String> command = new ArrayList<>();
         if (runsAsNobody()) {
             command.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
