@@ -15,19 +15,21 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
-import org.springframework.kafka.config.KafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
 import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
-import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
  * Creates the container of a listener for typed events. It copies the connection and tuning from the application's
  * default factory, but nothing that decides which records a listener sees or when they count as handled. Thread-safe.
+ *
+ * <p>It uses nothing of its superclass. For a topic with retry topics, Spring Kafka would silently replace a factory of any
+ * other class.
  */
-final class EventListenerFactory implements KafkaListenerContainerFactory<MessageListenerContainer> {
+final class EventListenerFactory extends ConcurrentKafkaListenerContainerFactory<String, byte[]> {
     private static final String DEFAULT_FACTORY = "kafkaListenerContainerFactory";
 
     private static final Map<String, String> REQUIRED = Map.of(
@@ -50,12 +52,14 @@ final class EventListenerFactory implements KafkaListenerContainerFactory<Messag
     }
 
     @Override
-    public MessageListenerContainer createListenerContainer(KafkaListenerEndpoint endpoint) {
+    public ConcurrentMessageListenerContainer<String, byte[]> createListenerContainer(KafkaListenerEndpoint endpoint) {
         if (!(endpoint instanceof MethodKafkaListenerEndpoint<?, ?> methods)) {
             throw needsMethods();
         }
         String listener = AopUtils.getTargetClass(methods.getBean()).getName();
         checkOptions(listener, endpoint);
+        ListenerFeatures.refuseRetryTopics(methods, context);
+        ListenerFeatures.refuseReplies(methods);
         PayloadReader reader = context.getBeanProvider(PayloadReader.class).getIfAvailable(() -> {
             throw new StartRefused(
                     "No JSON mapper is available for " + listener
@@ -71,7 +75,9 @@ final class EventListenerFactory implements KafkaListenerContainerFactory<Messag
         factory.setRecordMessageConverter(converter);
         factory.setRecordInterceptor(converter);
         factory.setCommonErrorHandler(ListenerFailures.handler(log));
-        return factory.createListenerContainer(endpoint);
+        var container = factory.createListenerContainer(endpoint);
+        ListenerFeatures.refuseMissingAcknowledgment(methods, container.getContainerProperties());
+        return container;
     }
 
     private static void checkOptions(String listener, KafkaListenerEndpoint endpoint) {
@@ -125,17 +131,17 @@ final class EventListenerFactory implements KafkaListenerContainerFactory<Messag
     }
 
     @Override
-    public MessageListenerContainer createContainer(TopicPartitionOffset... partitions) {
+    public ConcurrentMessageListenerContainer<String, byte[]> createContainer(TopicPartitionOffset... partitions) {
         throw needsMethods();
     }
 
     @Override
-    public MessageListenerContainer createContainer(String... topics) {
+    public ConcurrentMessageListenerContainer<String, byte[]> createContainer(String... topics) {
         throw needsMethods();
     }
 
     @Override
-    public MessageListenerContainer createContainer(Pattern topics) {
+    public ConcurrentMessageListenerContainer<String, byte[]> createContainer(Pattern topics) {
         throw needsMethods();
     }
 

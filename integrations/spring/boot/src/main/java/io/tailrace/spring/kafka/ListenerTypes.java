@@ -67,7 +67,7 @@ final class ListenerTypes {
         }
     }
 
-    private static String labelOf(Method method) {
+    static String labelOf(Method method) {
         return method.getDeclaringClass().getName() + "." + method.getName();
     }
 
