@@ -16,7 +16,6 @@ import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.ssl.SslBundle;
 
 /**
  * Copies the PostgreSQL and Kafka addresses and credentials that Spring Boot knows into Tailrace's configuration.
@@ -30,7 +29,7 @@ public final class SpringConnections {
             Map.of("PGHOST", "host", "PGPORT", "port", "PGDBNAME", "database");
     private static final Set<String> LOGIN_KEYS =
             Set.of("user", "password", "sslmode", "sslrootcert", "sslcert", "sslkey", "sslpassword");
-    private static final String KAFKA_SECURITY = "(ssl|sasl|security)\\..*";
+    private static final String KAFKA_SECURITY = SpringKafkaClient.SECURITY;
 
     private SpringConnections() {}
 
@@ -126,14 +125,13 @@ public final class SpringConnections {
         return driver;
     }
 
-    /** Fills the section {@code kafka}. Of the client properties, only the security settings are used. */
+    /** Fills the section {@code kafka}. The other clients are the consumer and the producer. */
     public static void addKafka(
             Map<String, Object> root,
             ConnectionDetails details,
-            List<String> servers,
-            @Nullable String protocol,
-            @Nullable SslBundle bundle,
-            Map<String, Object> clientProperties) {
+            SpringKafkaClient admin,
+            Supplier<List<SpringKafkaClient>> others,
+            Binder binder) {
         Map<String, Object> kafka = copy(root.get("kafka"));
         Map<String, Object> properties = copy(kafka.get("properties"));
         if (!isFromProperties(details)) {
@@ -141,17 +139,10 @@ public final class SpringConnections {
         } else if (kafka.containsKey("bootstrap-servers")) {
             return;
         }
-        Map<String, Object> security = new LinkedHashMap<>(clientProperties);
-        security.keySet().removeIf(name -> !name.matches(KAFKA_SECURITY));
-        if (protocol != null && !protocol.isEmpty()) {
-            security.put("security.protocol", protocol);
-        }
-        if (bundle != null) {
-            security.keySet().removeIf(name -> name.matches("ssl\\.(key|keystore|truststore|engine)\\..*"));
-            security.putAll(KafkaSslProperties.of(bundle));
-        }
-        security.forEach((name, value) -> properties.putIfAbsent(name, escape(value.toString())));
-        kafka.put("bootstrap-servers", String.join(",", servers));
+        SpringKafkaClient client =
+                isFromProperties(details) ? admin.completedBy(others.get(), properties.keySet(), binder) : admin;
+        client.properties().forEach((name, value) -> properties.putIfAbsent(name, escape(value)));
+        kafka.put("bootstrap-servers", String.join(",", client.servers()));
         kafka.put("properties", properties);
         root.put("kafka", kafka);
     }
@@ -171,11 +162,13 @@ public final class SpringConnections {
             throw new StartRefused(
                     "spring.kafka.ssl is read only with Spring Kafka: add it, or set tailrace.kafka.properties.ssl.* instead");
         }
-        Map<String, String> security = new LinkedHashMap<>();
-        binder.bind("spring.kafka.security.protocol", String.class)
-                .ifBound(protocol -> security.put("security.protocol", protocol));
-        binder.bind("spring.kafka.properties", texts).ifBound(security::putAll);
-        security.keySet().removeIf(name -> !name.matches(KAFKA_SECURITY));
+        Map<String, String> security = new SpringKafkaClient(
+                        servers.get(),
+                        binder.bind("spring.kafka.security.protocol", String.class)
+                                .orElse(null),
+                        null,
+                        binder.bind("spring.kafka.properties", texts).orElseGet(Map::of))
+                .properties();
         Map<String, Object> properties = copy(kafka.get("properties"));
         security.forEach((name, value) -> properties.putIfAbsent(name, escape(value)));
         kafka.put("bootstrap-servers", escape(String.join(",", servers.get())));

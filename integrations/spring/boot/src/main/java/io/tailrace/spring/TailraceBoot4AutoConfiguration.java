@@ -2,6 +2,7 @@ package io.tailrace.spring;
 
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigCustomizer;
+import java.util.List;
 import java.util.Map;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -9,6 +10,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -18,6 +20,7 @@ import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
 
 /** Adapts Boot 4's connection details and health API, whose packages differ between Boot 3 and 4. */
 @AutoConfiguration(after = TailraceRuntimeAutoConfiguration.class)
@@ -43,18 +46,26 @@ public class TailraceBoot4AutoConfiguration {
         @Bean
         @Order(0)
         ConfigCustomizer tailraceKafkaConnection(
-                ObjectProvider<KafkaConnectionDetails> details, ObjectProvider<KafkaProperties> properties) {
+                ObjectProvider<KafkaConnectionDetails> details,
+                ObjectProvider<KafkaProperties> properties,
+                Environment environment) {
             return root -> details.ifUnique(kafka -> {
-                var admin = kafka.getAdmin();
-                KafkaProperties client = properties.getIfUnique();
+                KafkaProperties given = properties.getIfUnique(KafkaProperties::new);
                 SpringConnections.addKafka(
                         root,
                         kafka,
-                        admin.getBootstrapServers(),
-                        admin.getSecurityProtocol(),
-                        admin.getSslBundle(),
-                        client == null ? Map.of() : client.buildAdminProperties());
+                        client(kafka.getAdmin(), given.buildAdminProperties()),
+                        () -> List.of(
+                                client(kafka.getConsumer(), given.buildConsumerProperties()),
+                                client(kafka.getProducer(), given.buildProducerProperties())),
+                        Binder.get(environment));
             });
+        }
+
+        private static SpringKafkaClient client(
+                KafkaConnectionDetails.Configuration details, Map<String, Object> properties) {
+            return new SpringKafkaClient(
+                    details.getBootstrapServers(), details.getSecurityProtocol(), details.getSslBundle(), properties);
         }
     }
 

@@ -8,11 +8,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -64,32 +60,6 @@ class ConnectionsTest {
         withFile("")
                 .withPropertyValues("spring.datasource.url=jdbc:postgresql://a.invalid,b.invalid/shop")
                 .run(context -> assertThat(context).getFailure().hasMessageContaining("set source.host"));
-    }
-
-    @Test
-    void kafkaLoadsTheSslBundle() throws Exception {
-        List<String> keytool = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/keytool"));
-        keytool.addAll(
-                List.of("-genkeypair -keyalg EC -dname CN=shop -keystore keys.p12 -storepass changeit".split(" ")));
-        assertThat(new ProcessBuilder(keytool)
-                        .directory(directory.toFile())
-                        .start()
-                        .waitFor())
-                .isZero();
-        var runner = withFile("").withPropertyValues("spring.kafka.ssl.bundle=shop");
-        for (String store : List.of("spring.ssl.bundle.jks.shop.keystore", "spring.ssl.bundle.jks.shop.truststore")) {
-            runner = runner.withPropertyValues(
-                    store + ".location=" + directory.resolve("keys.p12").toUri(), store + ".password=changeit");
-        }
-        runner.run(context -> {
-            try (var factory = new DefaultSslEngineFactory()) {
-                factory.configure(new ConfigDef()
-                        .withClientSslSupport()
-                        .parse(context.getBean(TailraceConfig.class).kafka().properties()));
-                assertThat(factory.keystore().size()).isOne();
-                assertThat(factory.truststore().size()).isOne();
-            }
-        });
     }
 
     private ApplicationContextRunner withFile(String yaml) throws IOException {

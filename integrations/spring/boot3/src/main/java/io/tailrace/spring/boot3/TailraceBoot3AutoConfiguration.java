@@ -4,8 +4,10 @@ import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.spring.DatabaseChoice;
 import io.tailrace.spring.SpringConnections;
+import io.tailrace.spring.SpringKafkaClient;
 import io.tailrace.spring.TailraceLifecycle;
 import io.tailrace.spring.TailraceRuntimeAutoConfiguration;
+import java.util.List;
 import java.util.Map;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -19,9 +21,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.jdbc.JdbcConnectionDetails;
 import org.springframework.boot.autoconfigure.kafka.KafkaConnectionDetails;
 import org.springframework.boot.autoconfigure.kafka.KafkaProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
 
 /** Adapts Boot 3's connection details and health API, whose packages differ between Boot 3 and 4. */
 @AutoConfiguration(after = TailraceRuntimeAutoConfiguration.class)
@@ -47,18 +51,26 @@ public class TailraceBoot3AutoConfiguration {
         @Bean
         @Order(0)
         ConfigCustomizer tailraceKafkaConnection(
-                ObjectProvider<KafkaConnectionDetails> details, ObjectProvider<KafkaProperties> properties) {
+                ObjectProvider<KafkaConnectionDetails> details,
+                ObjectProvider<KafkaProperties> properties,
+                Environment environment) {
             return root -> details.ifUnique(kafka -> {
-                var admin = kafka.getAdmin();
-                KafkaProperties client = properties.getIfUnique();
+                KafkaProperties given = properties.getIfUnique(KafkaProperties::new);
                 SpringConnections.addKafka(
                         root,
                         kafka,
-                        admin.getBootstrapServers(),
-                        admin.getSecurityProtocol(),
-                        admin.getSslBundle(),
-                        client == null ? Map.of() : client.buildAdminProperties(null));
+                        client(kafka.getAdmin(), given.buildAdminProperties(null)),
+                        () -> List.of(
+                                client(kafka.getConsumer(), given.buildConsumerProperties(null)),
+                                client(kafka.getProducer(), given.buildProducerProperties(null))),
+                        Binder.get(environment));
             });
+        }
+
+        private static SpringKafkaClient client(
+                KafkaConnectionDetails.Configuration details, Map<String, Object> properties) {
+            return new SpringKafkaClient(
+                    details.getBootstrapServers(), details.getSecurityProtocol(), details.getSslBundle(), properties);
         }
     }
 
