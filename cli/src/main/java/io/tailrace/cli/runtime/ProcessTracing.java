@@ -1,19 +1,24 @@
 package io.tailrace.cli.runtime;
 
+import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.autoconfigure.AutoConfiguredOpenTelemetrySdk;
 import io.opentelemetry.sdk.autoconfigure.spi.ConfigProperties;
 import io.opentelemetry.sdk.autoconfigure.spi.ConfigurationException;
+import io.opentelemetry.sdk.resources.Resource;
 import io.tailrace.broker.client.OpenTelemetryAgent;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.webhook.WebhookHandler;
 import io.tailrace.opentelemetry.OpenTelemetryTracing;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.ServiceConfigurationError;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,8 +57,8 @@ final class ProcessTracing implements AutoCloseable {
     /** As in the SDK, a system property wins over its environment variable. */
     private static String setting(String name) {
         String variable = name.toUpperCase(Locale.ROOT).replace('.', '_');
-        return System.getProperty(name, System.getenv().getOrDefault(variable, ""))
-                .strip();
+        String property = System.getProperty(name, "");
+        return (property.isBlank() ? System.getenv().getOrDefault(variable, "") : property).strip();
     }
 
     Handlers applyTo(Handlers handlers) {
@@ -69,7 +74,7 @@ final class ProcessTracing implements AutoCloseable {
     }
 
     /** A class of its own, so that nothing of the SDK is loaded while tracing is off. */
-    private static final class Sdk {
+    static final class Sdk {
         private static final String PROTOCOL = "http/protobuf";
 
         /** A collector that is down must not use up the time that the process has to stop. */
@@ -80,12 +85,7 @@ final class ProcessTracing implements AutoCloseable {
             // The exporter initializes the JVM's HTTP client.
             WebhookHandler.prepareJvm();
             try {
-                OpenTelemetrySdk sdk = AutoConfiguredOpenTelemetrySdk.builder()
-                        .addPropertiesSupplier(() -> Map.of("otel.exporter.otlp.protocol", PROTOCOL))
-                        .addPropertiesCustomizer(Sdk::overrides)
-                        .disableShutdownHook()
-                        .build()
-                        .getOpenTelemetrySdk();
+                OpenTelemetrySdk sdk = build();
                 LOG.info("Spans are exported with OTLP");
                 return new ProcessTracing(
                         OpenTelemetryTracing.of(sdk), () -> sdk.shutdown().join(FLUSH_SECONDS, TimeUnit.SECONDS));
@@ -99,18 +99,50 @@ final class ProcessTracing implements AutoCloseable {
             }
         }
 
+        static OpenTelemetrySdk build() {
+            return AutoConfiguredOpenTelemetrySdk.builder()
+                    .addPropertiesCustomizer(Sdk::withoutEmpty)
+                    .addPropertiesCustomizer(Sdk::overrides)
+                    .addResourceCustomizer((resource, given) -> named(resource))
+                    .disableShutdownHook()
+                    .build()
+                    .getOpenTelemetrySdk();
+        }
+
+        /** The specification takes an empty value for an unset one. The SDK does so only for null. */
+        private static Map<String, @Nullable String> withoutEmpty(ConfigProperties given) {
+            Map<String, @Nullable String> replaced = new HashMap<>();
+            Stream.concat(System.getenv().keySet().stream(), System.getProperties().stringPropertyNames().stream())
+                    .map(name -> name.toLowerCase(Locale.ROOT).replace('_', '.'))
+                    .filter(name -> name.startsWith("otel.")
+                            && given.getString(name, "").isBlank())
+                    .forEach(name -> replaced.put(name, setting(name).isEmpty() ? null : setting(name)));
+            return replaced;
+        }
+
+        private static Resource named(Resource resource) {
+            AttributeKey<String> name = AttributeKey.stringKey("service.name");
+            return Objects.equals(
+                            resource.getAttribute(name), Resource.getDefault().getAttribute(name))
+                    ? resource.toBuilder().put(name, "tailrace").build()
+                    : resource;
+        }
+
         private static Map<String, String> overrides(ConfigProperties given) {
             if (!PROTOCOL.equals(given.getString(
                     "otel.exporter.otlp.traces.protocol", given.getString("otel.exporter.otlp.protocol", PROTOCOL)))) {
                 throw new ConfigurationException(
                         "set OTEL_EXPORTER_OTLP_PROTOCOL to http/protobuf, and the endpoint to the collector's HTTP port, usually 4318");
             }
-            String service = given.getMap("otel.resource.attributes").getOrDefault("service.name", "tailrace");
             return Map.of(
-                    "otel.service.name", given.getString("otel.service.name", service),
-                    "otel.propagators", "tracecontext",
-                    "otel.metrics.exporter", "none",
-                    "otel.logs.exporter", "none");
+                    "otel.exporter.otlp.protocol",
+                    PROTOCOL,
+                    "otel.propagators",
+                    "tracecontext",
+                    "otel.metrics.exporter",
+                    "none",
+                    "otel.logs.exporter",
+                    "none");
         }
     }
 }

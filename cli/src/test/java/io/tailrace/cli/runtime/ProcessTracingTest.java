@@ -43,6 +43,28 @@ class ProcessTracingTest {
         }
     }
 
+    /** No span is recorded, so nothing is sent. */
+    @ParameterizedTest
+    @CsvSource({
+        "otel.exporter.otlp.protocol, '', tailrace",
+        "otel.exporter.otlp.traces.protocol, '', tailrace",
+        "otel.exporter.otlp.traces.endpoint, '', tailrace",
+        "otel.traces.sampler, '', tailrace",
+        "otel.service.name, '', tailrace",
+        "otel.service.name, shop, shop",
+        "otel.resource.attributes, service.name=my%20shop, my shop"
+    })
+    void readsSettingsAsTheSpecificationDoes(String name, String value, String service) {
+        System.setProperty(ENDPOINT, URL);
+        System.setProperty(name, value);
+        try (var sdk = ProcessTracing.Sdk.build()) {
+            assertThat(sdk.toString()).contains("service.name=\"" + service + "\"", URL);
+        } finally {
+            System.clearProperty(ENDPOINT);
+            System.clearProperty(name);
+        }
+    }
+
     private static boolean isRequested(Map<String, String> settings) {
         return ProcessTracing.isRequested(name -> settings.getOrDefault(name, ""));
     }

@@ -1,6 +1,8 @@
 package io.tailrace.executor.handler;
 
 import io.tailrace.client.OriginProvider;
+import io.tailrace.client.trace.W3cContext;
+import io.tailrace.contract.HandledTrace;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -40,13 +42,23 @@ public final class RunningCommand {
         CommandContext previous = CURRENT.get();
         CURRENT.set(command);
         try {
-            return work.call();
+            return HandledTrace.within(traceparent -> traceState(command, traceparent), work);
         } finally {
             if (previous == null) {
                 CURRENT.remove();
             } else {
                 CURRENT.set(previous);
             }
+        }
+    }
+
+    private static Optional<String> traceState(CommandContext command, String traceparent) {
+        try {
+            return traceparent.equals(command.origin().traceparent())
+                    ? Optional.ofNullable(command.headers().get(W3cContext.TRACESTATE))
+                    : Optional.empty();
+        } catch (IllegalStateException unreadableHeaders) {
+            return Optional.empty();
         }
     }
 }

@@ -4,6 +4,7 @@ import io.tailrace.client.trace.OpenSpan;
 import io.tailrace.client.trace.SpanSpec;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.client.trace.W3cContext;
+import io.tailrace.contract.HandledTrace;
 import io.tailrace.contract.record.Origin;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,17 +26,19 @@ final class RowWriter {
 
     List<RowBatch.Written> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql) throws SQLException {
         Origin origin = origins.current();
+        Optional<W3cContext> inherited = W3cContext.parse(
+                origin.traceparent(), HandledTrace.stateOf(origin.traceparent()).orElse(null));
         if (tracing == null || batch.size() == 0) {
+            offerState(batch, inherited);
             return batch.write(connection, sql, origin, ids);
         }
-        OpenSpan span = tracing.start(SpanSpec.messaging(
-                SpanSpec.Kind.SEND, batch.commonName(), W3cContext.parse(origin.traceparent(), null)));
+        OpenSpan span = tracing.start(SpanSpec.messaging(SpanSpec.Kind.SEND, batch.commonName(), inherited));
         try {
             if (batch.size() > 1) {
                 span.set("messaging.batch.message_count", batch.size());
             }
             Optional<W3cContext> context = span.context();
-            context.flatMap(W3cContext::tracestate).ifPresent(state -> batch.offerHeader(W3cContext.TRACESTATE, state));
+            offerState(batch, context.or(() -> inherited));
             List<RowBatch.Written> written = batch.write(
                     connection, sql, context.map(own -> withTrace(origin, own)).orElse(origin), ids);
             if (batch.size() == 1) {
@@ -48,6 +51,10 @@ final class RowWriter {
         } finally {
             span.close();
         }
+    }
+
+    private static void offerState(RowBatch batch, Optional<W3cContext> context) {
+        context.flatMap(W3cContext::tracestate).ifPresent(state -> batch.offerHeader(W3cContext.TRACESTATE, state));
     }
 
     private static Origin withTrace(Origin origin, W3cContext context) {

@@ -1,5 +1,7 @@
 package io.tailrace.client.trace;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -12,6 +14,9 @@ public final class W3cContext {
 
     /** The length that Trace Context asks everyone to pass on. */
     private static final int MAX_STATE = 512;
+
+    /** Trace Context recommends dropping longer members first. */
+    private static final int LONG_MEMBER = 128;
 
     /** A version after 00 may append fields. */
     private static final Pattern PARENT = Pattern.compile(
@@ -27,7 +32,7 @@ public final class W3cContext {
 
     /**
      * Returns empty if {@code traceparent} is absent or malformed. A {@code tracestate} is dropped unless it is printable
-     * ASCII, and loses the members that end after its 512th character.
+     * ASCII, and loses members from its end until it has at most 512 characters, first those of more than 128.
      */
     public static Optional<W3cContext> parse(@Nullable String traceparent, @Nullable String tracestate) {
         return traceparent == null || !PARENT.matcher(traceparent).matches()
@@ -36,10 +41,21 @@ public final class W3cContext {
     }
 
     private static @Nullable String usablePart(String state) {
-        String kept = state.length() <= MAX_STATE
-                ? state
-                : state.substring(0, Math.max(0, state.lastIndexOf(',', MAX_STATE)));
+        String kept = state.length() <= MAX_STATE ? state : shorten(state);
         return !kept.isBlank() && kept.chars().allMatch(c -> c == '\t' || (c >= ' ' && c <= '~')) ? kept : null;
+    }
+
+    private static String shorten(String state) {
+        List<String> members = new ArrayList<>(List.of(state.split(",", -1)));
+        int length = state.length();
+        for (int droppedAbove : new int[] {LONG_MEMBER, -1}) {
+            for (int i = members.size() - 1; i >= 0 && length > MAX_STATE; i--) {
+                if (members.get(i).length() > droppedAbove) {
+                    length -= members.remove(i).length() + 1;
+                }
+            }
+        }
+        return String.join(",", members);
     }
 
     public String traceparent() {

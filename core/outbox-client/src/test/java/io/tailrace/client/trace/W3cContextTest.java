@@ -37,9 +37,18 @@ class W3cContextTest {
     @Test
     void keepsOnlyWholePrintableMembers() {
         String full = "a=" + "x".repeat(510);
-        assertThat(state(full + ",b=2")).contains(full);
+        assertThat(state(full)).contains(full);
+        assertThat(state(full + ",b=2")).contains("b=2");
         assertThat(state(full + "x")).isEmpty();
         assertThat(state("a=1\r\nb=2")).isEmpty();
+    }
+
+    @Test
+    void dropsLongMembersFirstAndOnlyAsManyAsNeeded() {
+        String first = "a=" + "x".repeat(253);
+        assertThat(state(first + ",b=" + "x".repeat(253) + ",c=12345678")).contains(first + ",c=12345678");
+        String four = ("k=" + "x".repeat(120) + ",").repeat(4);
+        assertThat(state(four + "y=1,z=" + "x".repeat(120))).contains(four + "y=1");
     }
 
     private static Optional<String> state(String text) {

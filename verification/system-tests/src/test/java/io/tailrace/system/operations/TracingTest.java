@@ -21,6 +21,7 @@ import io.tailrace.client.TailraceClient;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
@@ -114,17 +115,24 @@ class TracingTest {
     }
 
     @Test
-    void webhookForwardsBothHeadersWithTracingOff(Stack stack) throws Exception {
+    void handlerAndWebhookForwardBothHeadersWithTracingOff(Stack stack) throws Exception {
         try (Receiver receiver = new Receiver();
                 TestPipeline pipeline = TestPipeline.migrated(stack, receiver::asWebhook);
                 Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
-            TailraceTesting.builder(connection)
+            Handlers handlers = Handlers.builder()
+                    .add(CommandHandler.of("ship", Integer.class, (order, command) -> {
+                        command.commands().schedule(command.connection(), Command.of("notify"));
+                        return Result.success();
+                    }))
+                    .build();
+            TailraceTesting testing = TailraceTesting.builder(connection)
                     .handlers(WebhookHandler.addTo(
-                            Handlers.none(), pipeline.config().executor().webhooks(), Clock.systemUTC()))
+                            handlers, pipeline.config().executor().webhooks(), Clock.systemUTC()))
                     .origin(() -> new Origin(null, null, null, null, null, traceparent(PARENT)))
-                    .build()
-                    .run(Command.of("notify").header("tracestate", "vendor=1"));
+                    .build();
+            testing.run(Command.of("ship").json("1").header("tracestate", "vendor=1"));
+            testing.drain();
             assertThat(receiver.contexts).containsExactly(traceparent(PARENT) + " vendor=1");
         }
     }

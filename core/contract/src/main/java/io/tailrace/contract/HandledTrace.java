@@ -1,0 +1,33 @@
+package io.tailrace.contract;
+
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives every client on a handler's thread the {@code tracestate} of the handled row. An origin carries only the {@code
+ * traceparent}, and Trace Context forbids passing that on unchanged with another state.
+ */
+public final class HandledTrace {
+    private static final ThreadLocal<@Nullable Function<String, Optional<String>>> STATES = new ThreadLocal<>();
+
+    private HandledTrace() {}
+
+    /** Returns the handled row's state if this is its {@code traceparent}. */
+    public static Optional<String> stateOf(@Nullable String traceparent) {
+        var states = STATES.get();
+        return states == null || traceparent == null ? Optional.empty() : states.apply(traceparent);
+    }
+
+    /** Runs {@code work}, during which {@code states} answers {@link #stateOf} on this thread. */
+    public static <T> T within(Function<String, Optional<String>> states, Callable<T> work) throws Exception {
+        var previous = STATES.get();
+        STATES.set(states);
+        try {
+            return work.call();
+        } finally {
+            STATES.set(previous);
+        }
+    }
+}
