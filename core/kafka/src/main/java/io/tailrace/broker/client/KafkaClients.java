@@ -1,8 +1,12 @@
 package io.tailrace.broker.client;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -59,6 +63,23 @@ public final class KafkaClients {
 
         protected ByteConsumer(Map<String, Object> settings) {
             super(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        }
+
+        /**
+         * Closes on another thread, because a stop may interrupt this one at any time, and Kafka would then log an error and
+         * throw. A thread that is already interrupted does not wait for the brokers. The interrupt stays set.
+         */
+        @Override
+        @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
+        public void close(Duration timeout) {
+            Duration wait = Thread.currentThread().isInterrupted() ? Duration.ZERO : timeout;
+            try {
+                CompletableFuture.runAsync(
+                                () -> super.close(wait), task -> Daemons.start("tailrace-consumer-close", task))
+                        .join();
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            }
         }
     }
 }

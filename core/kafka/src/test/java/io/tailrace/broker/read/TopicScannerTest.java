@@ -59,6 +59,19 @@ class TopicScannerTest {
     }
 
     @Test
+    void closesOnAnInterruptedThread() {
+        topic.commit(topic.first, 1);
+        scanner.scan(Map.of(topic.first, 0L), Map.of(topic.first, 1L), patient, this::collect);
+
+        Thread.currentThread().interrupt();
+        try {
+            scanner.close();
+        } finally {
+            assertThat(Thread.interrupted()).isTrue();
+        }
+    }
+
+    @Test
     void continuesWhereTheReaderStoppedIt() {
         topic.commit(topic.first, 5);
         topic.commit(topic.second, 3);

@@ -1,5 +1,6 @@
 package io.tailrace.spring;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.runtime.Tailrace;
 import java.util.Map;
@@ -11,6 +12,7 @@ public final class TailraceLifecycle implements SmartLifecycle {
     private final Tailrace.Builder builder;
     private final Runnable startCheck;
     private volatile @Nullable Tailrace running;
+    private volatile boolean isAwaitedLater;
 
     public TailraceLifecycle(Tailrace.Builder builder) {
         this(builder, () -> {});
@@ -36,6 +38,22 @@ public final class TailraceLifecycle implements SmartLifecycle {
             tailrace.close();
             running = null;
         }
+    }
+
+    /** While the context closes, this only begins the stop, and a later phase waits for its end. */
+    @Override
+    public void stop(Runnable callback) {
+        if (isAwaitedLater) {
+            Daemons.start("tailrace-stop", this::stop);
+        } else {
+            stop();
+        }
+        callback.run();
+    }
+
+    /** The caller promises to call {@link #stop()}, which waits for a stop that has begun. */
+    void awaitLater() {
+        isAwaitedLater = true;
     }
 
     @Override

@@ -32,6 +32,11 @@ public class TailraceRuntimeAutoConfiguration {
     }
 
     @Bean
+    ShutdownWait tailraceShutdownWait(ConfigurableApplicationContext context) {
+        return new ShutdownWait(context);
+    }
+
+    @Bean
     ConfigLoader tailraceConfigLoader(ConfigurableApplicationContext context) {
         return new ConfigLoader(context);
     }

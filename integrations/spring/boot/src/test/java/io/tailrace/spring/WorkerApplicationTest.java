@@ -43,6 +43,7 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 
 /** Starts an application without a web server or a configuration file, on Boot's default pool. */
@@ -136,7 +137,7 @@ class WorkerApplicationTest {
 
     @Test
     @Tag("ci")
-    void shutdownLetsASlowHandlerCommit(Stack stack, @TempDir Path state) throws Exception {
+    void shutdownLetsASlowHandlerCommitWhileTheWebServerDrains(Stack stack, @TempDir Path state) throws Exception {
         migrate(stack);
         stack.execute("INSERT INTO tailrace.internal_command (command_name) VALUES ('slow')");
         try (var context = start(
@@ -150,7 +151,7 @@ class WorkerApplicationTest {
             Worker worker = context.getBean(Worker.class);
             worker.slowBegan.get(2, TimeUnit.MINUTES);
             pipeline.close();
-            worker.stopping.complete(true);
+            context.getBeanFactory().registerSingleton("web", new GracefulPhase(worker.stopping));
         }
         assertThatCode(() -> stack.execute("DROP TABLE finished")).doesNotThrowAnyException();
     }
@@ -167,6 +168,27 @@ class WorkerApplicationTest {
                 .hasMessageContainingAll("migrate", "maximum-pool-size above 10", "security.protocol");
         try (Admin admin = Admin.create(Map.<String, Object>of("bootstrap.servers", stack.bootstrapServers()))) {
             assertThat(admin.listTopics().names().get()).noneMatch(topic -> topic.startsWith(stack.namespace() + "."));
+        }
+    }
+
+    /** Tells when Boot's web server would begin to wait for its requests. */
+    private record GracefulPhase(CompletableFuture<Boolean> reached) implements SmartLifecycle {
+        @Override
+        public void start() {}
+
+        @Override
+        public void stop() {
+            reached.complete(true);
+        }
+
+        @Override
+        public boolean isRunning() {
+            return !reached.isDone();
+        }
+
+        @Override
+        public int getPhase() {
+            return DEFAULT_PHASE - 1024;
         }
     }
 

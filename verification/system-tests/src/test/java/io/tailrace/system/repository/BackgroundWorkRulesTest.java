@@ -46,6 +46,7 @@ class BackgroundWorkRulesTest {
             entry("runtime.parts.MonitoringServer", "serves HTTP requests"),
             // Single calls that the caller must not wait for, or not without a limit
             entry("broker.client.ByteProducer", "a flush has no timeout"),
+            entry("broker.client.KafkaClients", "an interrupt must not reach a consumer that closes"),
             entry("broker.client.LoginRetryingProducer", "closing a producer may need the caller's lock"),
             entry("broker.offsets.CheckpointWriter", "limits the time of the last save"),
             entry("broker.topic.TopicCreator", "the admin client's thread must not block on its own calls"),
@@ -53,6 +54,7 @@ class BackgroundWorkRulesTest {
             entry("engine.StandbyCheck", "the lease may become free while a check blocks"),
             entry("operations.OperatorLog", "limits the time of a write"),
             entry("runtime.parts.RunningParts", "starts the parts together, and limits the time of the shutdown"),
+            entry("spring.TailraceLifecycle", "stops while the web server waits for its requests"),
             // Work that ends by itself
             entry("router.OutboxRouter", "completes a start that found Kafka unreachable"),
             entry("operations.replay.job.ReplayJobs", "runs each job to its end"),
