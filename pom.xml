@@ -20,6 +20,7 @@
     <module>core/outbox-client</module>
     <module>core/kafka</module>
     <module>core/postgres</module>
+    <module>core/formats</module>
     <module>cdc-engine</module>
     <module>outbox-router</module>
     <module>command-executor</module>
@@ -173,6 +174,11 @@
       <dependency>
         <groupId>io.tailrace</groupId>
         <artifactId>testing</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tailrace</groupId>
+        <artifactId>tailrace-formats</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -45,5 +45,10 @@
       <artifactId>test-kit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-formats</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

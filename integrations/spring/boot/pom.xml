@@ -79,6 +79,11 @@
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-formats</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
       <artifactId>cdc-engine</artifactId>
       <scope>test</scope>
       <exclusions>

@@ -73,6 +73,8 @@ public enum HeaderName {
     ORIGIN_OFFSET("tailrace-origin-offset"),
     /** The {@link PayloadForm} of the record. */
     PAYLOAD("tailrace-payload"),
+    /** On a record that is encoded for a registry: the content type of the row's own payload. */
+    ENCODED("tailrace-encoded"),
     REPLAY_ID("tailrace-replay-id"),
     REPLAY_COUNT("tailrace-replay-count"),
     REPLAY_BY("tailrace-replay-by"),
@@ -126,7 +128,7 @@ public enum HeaderName {
 
     /** Whether consumers of a destination topic receive this header. */
     public boolean keptAtDestination() {
-        return !isDelivery() || this == SEQ || this == REPLAY_ID || this == LATE;
+        return !isDelivery() || this == SEQ || this == REPLAY_ID || this == LATE || this == ENCODED;
     }
 
     /** Returns the header with the given key, or empty if the key is unknown. */

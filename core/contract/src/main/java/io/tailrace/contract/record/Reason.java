@@ -34,7 +34,9 @@ public enum Reason {
     /** Processing threw an unexpected exception, either on arrival or when the row became due. */
     TIMER_ERROR,
     /** The row is not in its table although its transaction has ended. */
-    ROW_GONE;
+    ROW_GONE,
+    /** The payload does not fit the contract of its event. */
+    CONTRACT_VIOLATED;
 
     private static final Map<String, Reason> BY_TEXT =
             Stream.of(values()).collect(Collectors.toMap(Reason::text, each -> each));

@@ -152,11 +152,16 @@ public final class SecretPaths {
                 && (headerNames.contains(SecretPath.ANY) || headerNames.contains(key.toLowerCase(Locale.ROOT)));
     }
 
+    /** Whether a content type declares JSON in UTF-8. */
+    public static boolean isJson(@Nullable String contentType) {
+        return "application/json".equals(contentType)
+                || (contentType != null
+                        && JSON_CONTENT_TYPE.matcher(contentType).matches()
+                        && !NON_UTF8_CHARSET.matcher(contentType).matches());
+    }
+
     private Optional<JsonRedactor.Matches> find(Bytes payload, @Nullable String contentType) {
-        boolean isJson = contentType != null
-                && JSON_CONTENT_TYPE.matcher(contentType).matches()
-                && !NON_UTF8_CHARSET.matcher(contentType).matches();
-        if (!isJson) {
+        if (!isJson(contentType)) {
             return Optional.empty();
         }
         try {

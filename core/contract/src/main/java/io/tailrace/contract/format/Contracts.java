@@ -1,0 +1,73 @@
+package io.tailrace.contract.format;
+
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.SecretPaths;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** All contracts of an installation, and the one verdict that router, executor, tests and command line share. Immutable. */
+public final class Contracts {
+
+    public static final Contracts NONE = new Contracts(List.of());
+
+    private final List<Contract> all;
+    private final Map<String, List<Contract>> byName;
+
+    public Contracts(List<Contract> contracts) {
+        all = contracts.stream()
+                .sorted(Comparator.comparing(Contract::name).thenComparingInt(Contract::version))
+                .toList();
+        byName = all.stream().collect(Collectors.groupingBy(Contract::name));
+    }
+
+    /** Returns the contracts by name, then by version. */
+    public List<Contract> all() {
+        return all;
+    }
+
+    /** Whether any version of the name has a contract. */
+    public boolean covers(RowName name) {
+        return !all.isEmpty() && byName.containsKey(name.unversioned());
+    }
+
+    public Optional<Contract> find(RowName name, int version) {
+        return versionsOf(name).stream()
+                .filter(contract -> contract.version() == version)
+                .findFirst();
+    }
+
+    /**
+     * Checks an event; empty if no version of its name has a contract.
+     *
+     * @param payload null for SQL NULL
+     */
+    public Optional<Checked> check(RowName name, int version, @Nullable String contentType, @Nullable Bytes payload) {
+        if (!covers(name)) {
+            return Optional.empty();
+        }
+        Optional<Contract> contract = find(name, version);
+        if (contract.isEmpty()) {
+            String versions = versionsOf(name).stream()
+                    .map(each -> String.valueOf(each.version()))
+                    .collect(Collectors.joining(", "));
+            return Optional.of(Checked.violates(Violation.ROOT, "a version that has a contract (" + versions + ")"));
+        }
+        return Optional.of(check(contract.get(), contentType, payload));
+    }
+
+    /** Checks a payload against one contract. */
+    public static Checked check(Contract contract, @Nullable String contentType, @Nullable Bytes payload) {
+        return payload == null || !SecretPaths.isJson(contentType)
+                ? Checked.violates(Violation.ROOT, "a JSON payload")
+                : contract.check(payload);
+    }
+
+    private List<Contract> versionsOf(RowName name) {
+        return all.isEmpty() ? all : byName.getOrDefault(name.unversioned(), List.of());
+    }
+}

@@ -1,0 +1,38 @@
+package io.tailrace.contract.format;
+
+import io.tailrace.contract.record.Bytes;
+import java.nio.ByteBuffer;
+import java.util.OptionalInt;
+
+/** A Confluent-compatible schema registry. Thread-safe; each request blocks for a bounded time. */
+public interface Registry {
+
+    /** Returns the id under which the subject has the contract's schema; empty if it has not. */
+    OptionalInt find(String subject, Contract contract) throws RegistryUnavailableException;
+
+    /** Whether the id still means the contract's schema. False is a definite answer of the registry. */
+    boolean confirms(int id, Contract contract) throws RegistryUnavailableException;
+
+    /**
+     * Registers the contract and the files that it refers to, unless they are there, and returns its id.
+     *
+     * @throws InvalidContractException if the registry refuses the schema, for example as incompatible
+     */
+    int publish(String subject, Contract contract) throws RegistryUnavailableException, InvalidContractException;
+
+    /**
+     * Turns an encoded value into JSON. A schema that was seen before is used during an outage too.
+     *
+     * @param isTrusted whether a Tailrace router wrote the value, so that an unknown id is the registry's fault
+     */
+    Decoded decode(Bytes framed, boolean isTrusted) throws RegistryUnavailableException;
+
+    /** Returns the value of an encoded record: a zero byte, the id, and {@link Checked#body}. */
+    static Bytes frame(int id, Bytes body) {
+        return Bytes.of(ByteBuffer.allocate(1 + Integer.BYTES + body.length())
+                .put((byte) 0)
+                .putInt(id)
+                .put(body.array())
+                .array());
+    }
+}

@@ -1,0 +1,5 @@
+/** Event contracts and the schema registry, as the parts see them. The module {@code tailrace-formats} implements both. */
+@NullMarked
+package io.tailrace.contract.format;
+
+import org.jspecify.annotations.NullMarked;

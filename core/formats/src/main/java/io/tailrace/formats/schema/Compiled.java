@@ -1,0 +1,41 @@
+package io.tailrace.formats.schema;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.format.Decoded;
+import io.tailrace.contract.record.Bytes;
+import java.util.List;
+
+/** A schema that is ready for use. Thread-safe. */
+public interface Compiled {
+
+    /**
+     * Checks and encodes a payload.
+     *
+     * @param tree the payload, parsed strictly and with exact numbers
+     * @param json the same payload as it was inserted
+     */
+    Checked check(JsonNode tree, Bytes json);
+
+    /** Turns what follows the schema id into JSON. Accepts any bytes, and never throws. */
+    Decoded decode(Bytes body);
+
+    /** In the syntax of {@code redact.events}, such as {@code $."cards"[*]."number"}. */
+    List<String> secretPaths();
+
+    /** The full name of the record or message, or the schema's title; empty if it has none. */
+    String recordName();
+
+    /** Covers the files that it refers to, and is equal for the schema as a registry returns it. */
+    String fingerprint();
+
+    /** What to register. */
+    Source source();
+
+    /**
+     * A schema's text, with those that must be registered before it.
+     *
+     * @param name by which other schemas refer to it; also the subject of a referenced schema
+     */
+    record Source(String name, String text, List<Source> references) {}
+}
