@@ -102,6 +102,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(19, "limit_bounds", Scope.ALL),
             CANCEL_REQUESTS,
             versioned(20, "delivery_leases", Scope.ALL),
+            versioned(21, "inbound", Scope.ALL, "inbound_position"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),

@@ -502,6 +502,34 @@ public final class ConfigKeys {
                 .forEach(key -> add(key.withPath(key.path().replace(commands, "subscriptions.*.webhook."))));
     }
 
+    static final ConfigKey<String> INBOUND_TOPICS = required(
+            "inbound.*.topics",
+            ValueType.COMMA_SEPARATED,
+            "The sender's topics in this Kafka cluster, as a list or separated by commas. Patterns are not allowed.");
+    static final ConfigKey<String> INBOUND_EVENT_NAME = key(
+            "inbound.*.event-name",
+            ValueType.TEXT,
+            "{ce_type}",
+            "The name that an event gets here. Each `{header}` stands for the value of that header, as in"
+                    + " `sales.{eventType}`. A record that gives no valid name becomes a dead letter.");
+    static final ConfigKey<Boolean> INBOUND_TRUST_ROLES = key(
+            "inbound.*.trust-roles",
+            ValueType.BOOLEAN,
+            false,
+            "Whether handlers get the user's roles as the sender states them. Turn it on only if everybody who may"
+                    + " write these topics may also grant those roles.");
+    static final ConfigKey<InboundConfig.Encoding> INBOUND_ENCODING = key(
+            "inbound.*.encoding",
+            ValueType.oneOf(InboundConfig.Encoding.class),
+            InboundConfig.Encoding.PLAIN,
+            "With `registry`, every value is decoded to JSON with its schema from the registry. A Tailrace sender"
+                    + " does not need this, because it labels the records that it has encoded.");
+    static final ConfigKey<String> INBOUND_SOURCE = optional(
+            "inbound.*.source",
+            ValueType.TEXT,
+            "the only source",
+            "The name of the source that stores the events. It is required if there are several.");
+
     static final ConfigKey<String> SCHEDULE_COMMAND =
             required("schedules.*.command", ValueType.TEXT, "The name of the command to insert each time.");
     static final ConfigKey<String> SCHEDULE_CRON = key(

@@ -101,6 +101,7 @@ public final class ConfigReader {
         Value<HandlerSettings> handlers = new HandlerSettingsReader(retry, HandlerSettings.NONE)
                 .read(executorSection, subscriptionSections, root.section("limits"));
         Value<ExecutorConfig> executor = readExecutor(executorSection, retry, handlers);
+        InboundReader.check(root.section("inbound"), namespace, sources, router, subscriptionSections.keySet());
         List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));

@@ -163,6 +163,10 @@ public final class ConfigReference {
                 letters. The first `*` is its name, which cannot be changed later. With a `webhook`, it posts its events
                 to a [service in any language](../use/external.md#webhooks) instead.
                 """;
+            case "inbound" -> """
+                An inbound [receives another service's events](../use/receiving.md) for the subscriptions. The `*` is its
+                name, in 1 to 60 characters of a-z, 0-9, `_` and `-`, beginning with a letter.
+                """;
             case "schedules" -> """
                 A schedule inserts a command again and again. The `*` is its name, in 1 to 100 characters of a-z, 0-9,
                 `_` and `-`. A change applies when an executor starts with it.

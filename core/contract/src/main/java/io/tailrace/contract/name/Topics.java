@@ -24,6 +24,8 @@ public record Topics(Namespace namespace) {
     public static final String SUBSCRIPTION_NAME_RULE =
             "use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, events, commands and audit are reserved";
 
+    private static final String INBOUND_EVENTS = "inbound-events";
+
     private static final Set<String> RESERVED_NAMES = Set.of("raw", EVENTS, COMMANDS, "audit");
 
     private static final Pattern SUBSCRIPTION_NAME = Pattern.compile("[a-z][a-z0-9_-]{0,59}");
@@ -76,6 +78,19 @@ public record Topics(Namespace namespace) {
     /** The topic with a redacted copy of every delivered event. */
     public String auditFeed() {
         return prefixed("audit-feed");
+    }
+
+    /**
+     * The private topic of the events that were received from other services. Subscriptions read it like a destination,
+     * so it is not {@linkplain #isReserved reserved}.
+     */
+    public String inboundEvents() {
+        return prefixed(INBOUND_EVENTS);
+    }
+
+    /** Whether the topic has the name of {@link #inboundEvents} in some namespace. */
+    public static boolean isInboundEvents(String topic) {
+        return topic.endsWith("." + INBOUND_EVENTS) && topic.indexOf('.') == topic.lastIndexOf('.');
     }
 
     /** The topic that records operator actions and which consumer groups have started. */
