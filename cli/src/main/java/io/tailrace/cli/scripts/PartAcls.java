@@ -7,6 +7,7 @@ import static io.tailrace.cli.scripts.User.OPERATOR;
 import static io.tailrace.cli.scripts.User.OWNER;
 import static io.tailrace.cli.scripts.User.ROUTER;
 
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
@@ -98,6 +99,7 @@ final class PartAcls {
 
     private void executor() {
         verifyAndReplay(EXECUTOR);
+        readSenders(EXECUTOR);
         allow(EXECUTOR, "Write", TOPIC, topics.history());
         // For forwarding a command whose handler only another executor has.
         allow(EXECUTOR, "Write", TOPIC, topics.commands(), topics.redelivery(Topics.COMMANDS));
@@ -107,6 +109,7 @@ final class PartAcls {
 
     private void operator() {
         verifyAndReplay(OPERATOR);
+        readSenders(OPERATOR);
         allow(OPERATOR, "Describe", GROUP, everything);
     }
 
@@ -120,6 +123,11 @@ final class PartAcls {
         }
         subscriptions.forEach(name -> allow(user, "Write", TOPIC, topics.redelivery(name)));
         allow(user, "Write", TRANSACTIONAL_ID, namespace.replayTransactionalId(ANY));
+    }
+
+    /** The positions are in the database, so no right on a group is needed. */
+    private void readSenders(User user) {
+        InboundConfig.of(config).forEach(inbound -> inbound.topics().forEach(name -> allow(user, "Read", TOPIC, name)));
     }
 
     private void creation() {

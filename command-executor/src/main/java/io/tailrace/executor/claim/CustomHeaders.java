@@ -6,10 +6,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +43,16 @@ public final class CustomHeaders {
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("the headers are not a JSON object of strings", e);
         }
+    }
+
+    /** Like {@link #fromJson}, without the mark of a received event. */
+    public static Map<String, String> forHandler(@Nullable String json) {
+        return Received.hiddenFrom(fromJson(json));
+    }
+
+    /** Returns the mark of a received event. Other rows' headers are not parsed. */
+    public static Optional<Received> markOf(UUID rowId, @Nullable String json) {
+        return json == null || !json.contains(Received.HEADER) ? Optional.empty() : Received.of(rowId, fromJson(json));
     }
 
     /** Returns a JSON object with its members in alphabetical order, or null if there are none. */

@@ -11,7 +11,7 @@ public interface EventContext extends TransactionContext {
     /** Returns the name of the subscription that handles the event. */
     String subscription();
 
-    /** Returns the commit time of the publishing transaction. */
+    /** Returns the commit time of the publishing transaction, or the time that another service has given its event. */
     Instant committedAt();
 
     /** Returns whether an operator replayed the event's dead letter. */

@@ -5,6 +5,7 @@ import io.tailrace.client.Outbox;
 import io.tailrace.client.OutboxHook;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.UserRoles;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.redact.SecretMask;
@@ -77,6 +78,11 @@ class HandlerContext implements CommandContext, WebhookContext {
     @Override
     public Optional<EventContent> event() {
         return Optional.ofNullable(request.event());
+    }
+
+    @Override
+    public Optional<Received> received() {
+        return request.event() == null ? Optional.empty() : CustomHeaders.markOf(id(), row.headersJson());
     }
 
     @Override
@@ -165,7 +171,7 @@ class HandlerContext implements CommandContext, WebhookContext {
     @Override
     public Map<String, String> headers() {
         try {
-            return CustomHeaders.fromJson(row.headersJson());
+            return CustomHeaders.forHandler(row.headersJson());
         } catch (IllegalArgumentException e) {
             throw new IllegalStateException("the headers of row " + id() + " are not an object of strings", e);
         }
@@ -199,7 +205,9 @@ class HandlerContext implements CommandContext, WebhookContext {
 
         @Override
         public Instant committedAt() {
-            return Instant.ofEpochMilli(super.request.requireEvent().raw().committedMillis());
+            return received()
+                    .flatMap(Received::time)
+                    .orElseGet(() -> Instant.ofEpochMilli(super.request.requireEvent().raw().committedMillis()));
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.ExternalContext;
@@ -13,6 +14,11 @@ public interface WebhookContext extends ExternalContext {
 
     /** Returns empty for a command. */
     Optional<EventContent> event();
+
+    /** Returns the mark of an event that was received from another service. */
+    default Optional<Received> received() {
+        return Optional.empty();
+    }
 
     /** Returns {@code commands}, or the name of the subscription. */
     String channelName();

@@ -2,6 +2,7 @@ package io.tailrace.executor.webhook;
 
 import io.tailrace.client.trace.W3cContext;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.run.WebhookContext;
@@ -65,17 +66,19 @@ final class WebhookHeaders {
         return all.headers;
     }
 
+    /** A received event keeps the source, id and time that its sender gave it. */
     private void addIdentity(WebhookContext row) {
+        Optional<Received> sent = row.received();
         add(HeaderName.CE_SPECVERSION, "1.0");
-        add(HeaderName.CE_ID, row.id().toString());
+        add(HeaderName.CE_ID, sent.map(Received::id).filter(id -> !id.isEmpty()).orElse(row.id().toString()));
         add(HeaderName.CE_TYPE, row.name());
-        add(HeaderName.CE_SOURCE, row.ceSource());
+        add(HeaderName.CE_SOURCE, sent.map(Received::source).orElse(row.ceSource()));
         add(HeaderName.ATTEMPT, Integer.toString(row.attempt()));
         row.event().ifPresent(event -> {
             add(HeaderName.SUBSCRIPTION, row.channelName());
             add(
                     HeaderName.CE_TIME,
-                    Instant.ofEpochMilli(event.raw().committedMillis()).toString());
+                    sent.flatMap(Received::time).orElse(Instant.ofEpochMilli(event.raw().committedMillis())).toString());
             // The version as written, because no upcaster changes the body.
             add(HeaderName.CE_EVENTVERSION, Integer.toString(event.version()));
             add(HeaderName.REPLAY_ID, event.replayId());

@@ -69,7 +69,9 @@ record RoleGrant(String role, Kind kind) {
         return scope != Scope.ALL
                 || (has(connection, "INSERT", tables.qualified("outbox_insert"))
                         && has(connection, "INSERT", tables.qualified("internal_command_insert"))
-                        && (kind != Kind.EXECUTOR || has(connection, "DELETE", tables.qualified("dated_event"))));
+                        && (kind != Kind.EXECUTOR
+                                || (has(connection, "DELETE", tables.qualified("dated_event"))
+                                        && has(connection, "UPDATE", tables.qualified("inbound_position")))));
     }
 
     private boolean mayCall(Connection connection, TableNames tables, String functions) throws SQLException {

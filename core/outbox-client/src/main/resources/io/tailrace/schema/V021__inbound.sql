@@ -14,6 +14,8 @@ CREATE TABLE ${schema}.inbound_position (
     added        boolean NOT NULL DEFAULT false,
     -- Why the topic is not read until an operator seeks: expired, recreated or copied.
     refusal      text,
+    -- Why the receiver does not read the partition for now. It clears this itself.
+    waiting      text,
     updated_at   timestamptz NOT NULL DEFAULT clock_timestamp(),
     PRIMARY KEY (topic, partition)
 );

@@ -13,6 +13,9 @@ TRUNCATE ${outbox}, ${schema}.dated_event;
 DELETE FROM ${schema}.recurring_command WHERE declared_by = 'executor' AND paused_at IS NULL;
 SELECT ${schema}.pause_schedule(name, current_user::text, 'copied from another database') FROM ${schema}.recurring_command;
 
+-- The copy must not handle the events that other services send to the original, until an operator asks for that.
+UPDATE ${schema}.inbound_position SET refusal = 'copied', turn = turn + 1, updated_at = clock_timestamp();
+
 -- The original's executors hold these permits.
 DELETE FROM ${schema}.limit_share;
 DELETE FROM ${schema}.limit_executor;

@@ -5,4 +5,5 @@ GRANT SELECT, DELETE ON ${outbox} TO ${role};
 GRANT SELECT, UPDATE, DELETE ON ${command} TO ${role};
 GRANT SELECT, INSERT, UPDATE ON ${schema}.delivery TO ${role};
 GRANT SELECT, DELETE ON ${schema}.pause TO ${role};
+GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.inbound_position TO ${role};
 GRANT EXECUTE ON FUNCTION ${functions} TO ${role};

@@ -63,6 +63,7 @@ class MigrateTest {
                         "applied V019 limit_bounds",
                         "applied V020 cancel_requests",
                         "applied V020 delivery_leases",
+                        "applied V021 inbound",
                         "applied R inbox",
                         "applied R delivery_claims",
                         "applied R messages",

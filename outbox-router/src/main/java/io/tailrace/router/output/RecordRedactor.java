@@ -14,6 +14,7 @@ import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
@@ -65,6 +66,9 @@ public final class RecordRedactor {
      */
     public OutgoingRecord auditCopy(DecodedRecord event, List<OutgoingRecord> delivered) {
         OutgoingRecord first = delivered.get(0);
+        if (Received.of(event.record().headers()).isPresent()) {
+            return auditCopyOfReceived(event, first);
+        }
         SecretPaths paths = secrets.ofEvent(event.name());
         String destinations = delivered.size() == 1
                 ? first.topic()
@@ -86,6 +90,15 @@ public final class RecordRedactor {
             }
         }
         return auditRecord(event, null, headers.put(PayloadForm.OMITTED));
+    }
+
+    /** Only proves the delivery. The sender's secrets are unknown here, so payload and custom headers are left out. */
+    private OutgoingRecord auditCopyOfReceived(DecodedRecord event, OutgoingRecord delivered) {
+        Headers.Builder headers = delivered.headers().onlyKnown().toBuilder()
+                .add(Received.HEADER, Bytes.utf8(delivered.headers().text(Received.HEADER).orElseThrow()))
+                .put(DESTINATION, delivered.topic())
+                .put(delivered.value() == null ? PayloadForm.NULL : PayloadForm.OMITTED);
+        return auditRecord(event, null, headers);
     }
 
     private OutgoingRecord auditRecord(DecodedRecord event, @Nullable Bytes value, Headers.Builder headers) {

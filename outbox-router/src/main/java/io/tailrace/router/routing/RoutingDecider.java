@@ -2,6 +2,7 @@ package io.tailrace.router.routing;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
@@ -55,6 +56,10 @@ public final class RoutingDecider {
      */
     public RoutingDecision decide(DecodedRecord event, int attempts, int waits, long now, double jitter) {
         AttemptContext context = new AttemptContext(routes.get(), attempts, waits, now, jitter);
+        Optional<Received> mark = Received.of(event.record().headers());
+        if (mark.isPresent()) {
+            return decideReceived(event, mark.get(), context);
+        }
         return RowName.event(event.name())
                 .match(
                         name -> decide(event, name, context),
@@ -67,6 +72,30 @@ public final class RoutingDecider {
                                         problem,
                                         context.routes().retry(),
                                         context)));
+    }
+
+    /** A received event goes to the private topic as it is, or becomes a dead letter. */
+    private RoutingDecision decideReceived(DecodedRecord event, Received mark, AttemptContext context) {
+        Route route = context.routes().received();
+        RowName.Verdict verdict = RowName.event(event.name());
+        Optional<RowName> name = verdict.name();
+        if (name.isEmpty()) {
+            String cause = mark.cause().orElseGet(() -> verdict.match(RowName::text, problem -> problem));
+            String problem = "inbound %s cannot read the record in %s: %s".formatted(mark.inbound(), mark.position(), cause);
+            return retryOrDeadLetter(Reason.NAME_INVALID, problem, route.retry(), context);
+        }
+        if (name.get().version(event.declaredVersion()).isEmpty()) {
+            return versionMismatch(event, context);
+        }
+        String topic = route.topics().get(0);
+        OutgoingRecord record = RouterRecords.routedEvent(event, topic, event.record().key());
+        return preflight(List.of(new Target(record, destinations.of(topic))), route, context);
+    }
+
+    private static RoutingDecision versionMismatch(DecodedRecord event, AttemptContext context) {
+        String problem = "the row declares version %d, which is below 1 or differs from the version in its name"
+                .formatted(event.declaredVersion().orElse(0));
+        return retryOrDeadLetter(Reason.VERSION_MISMATCH, problem, context.routes().retry(), context);
     }
 
     private RoutingDecision decideVerbatim(DecodedRecord event, String topic, AttemptContext context) {
@@ -114,6 +143,9 @@ public final class RoutingDecider {
 
     /** Returns the event's destination topics under the current routes, separated by commas; empty if it has no route. */
     public Optional<String> destinationOf(Headers event) {
+        if (Received.of(event).isPresent()) {
+            return Optional.of(routes.get().received().topics().get(0));
+        }
         return RowName.event(event.text(HeaderName.CE_TYPE).orElse(""))
                 .name()
                 .flatMap(name -> name.version(event.intValue(HeaderName.CE_EVENTVERSION)).stream()
@@ -128,9 +160,7 @@ public final class RoutingDecider {
         RoutingTable routes = context.routes();
         OptionalInt version = name.version(event.declaredVersion());
         if (version.isEmpty()) {
-            String problem = "the row declares version %d, which is below 1 or differs from the version in its name"
-                    .formatted(event.declaredVersion().orElse(0));
-            return retryOrDeadLetter(Reason.VERSION_MISMATCH, problem, routes.retry(), context);
+            return versionMismatch(event, context);
         }
         Optional<Route> route = routes.resolve(name, version.getAsInt());
         if (route.isPresent()) {

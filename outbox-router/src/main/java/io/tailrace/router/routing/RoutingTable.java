@@ -42,6 +42,7 @@ public final class RoutingTable {
     private final RetryPolicy retry;
     private final Topics topics;
     private final String auditFeed;
+    private final Route received;
     private final List<String> subscriptions;
 
     private RoutingTable(RoutesConfig config, RetryPolicy retry, Topics topics, List<String> subscriptions) {
@@ -50,6 +51,13 @@ public final class RoutingTable {
         this.retry = retry;
         this.topics = topics;
         this.auditFeed = topics.auditFeed();
+        this.received = new Route(
+                List.of(topics.inboundEvents()),
+                PartitionKey.ORDERING_KEY,
+                retry,
+                config.onDeadLetter(),
+                config.audit(),
+                Route.DEFAULT);
         this.subscriptions = List.copyOf(subscriptions);
     }
 
@@ -82,6 +90,11 @@ public final class RoutingTable {
                 ? Optional.of(new Route(
                         List.of(topic), PartitionKey.ORDERING_KEY, retry, config.onDeadLetter(), false, Route.DEFAULT))
                 : Optional.empty();
+    }
+
+    /** Returns the route of every received event. No rule applies to it, so it cannot reach another service. */
+    Route received() {
+        return received;
     }
 
     String auditFeed() {

@@ -1,6 +1,7 @@
 package io.tailrace.router.streams;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.RouterGroup;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Set;
@@ -45,7 +46,8 @@ public final class RouterGroupMembership {
     static String instanceIdPrefix(TailraceConfig config) {
         String id = config.router().instanceId();
         return config.namespace().routerApplicationId() + "."
-                + (NON_UNIQUE_IDS.contains(id) ? id + "-" + RouterStateDirectory.directoryId(config) : id);
+                + (NON_UNIQUE_IDS.contains(id) ? id + "-" + RouterStateDirectory.directoryId(config) : id)
+                + RouterGroup.INSTANCE_SUFFIX;
     }
 
     /**

@@ -147,7 +147,9 @@ public final class IneffectiveSettings {
         String section = "subscriptions." + subscription.name();
         RoutesConfig routes = config.router().routes();
         for (String pattern : subscription.events()) {
+            // Received events need no rule.
             if (routes.byDefault() == RoutesConfig.Default.NONE
+                    && !InboundConfig.isConfigured(config)
                     && routes.rules().stream()
                             .noneMatch(rule -> hasDestination(rule) && mayOverlap(rule.pattern(), pattern))) {
                 warn(

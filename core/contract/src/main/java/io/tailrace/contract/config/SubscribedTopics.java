@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Derives from the routing rules which destination topics a subscription must consume, legacy topics included.
+ * Derives from the routing rules which destination topics a subscription must consume, legacy topics included. Every
+ * subscription also consumes the private topic of received events, because no rule says which names arrive there.
  *
  * <p>Placeholders that depend on the individual event become wildcards. The result may therefore contain too many
  * topics, but never too few; each record is matched again. Immutable.
@@ -30,6 +31,7 @@ public final class SubscribedTopics {
     private final List<String> subscriptions;
     private final Set<RouteTopics> destinations = new LinkedHashSet<>();
     private final Pattern topicPattern;
+    private final boolean hasPatterns;
 
     /** Regular expressions for the destinations of those routes that no more specific rule overrides. */
     private final Set<String> routedTo = new LinkedHashSet<>();
@@ -44,6 +46,7 @@ public final class SubscribedTopics {
     private SubscribedTopics(List<String> events, RoutesConfig routes, Topics topics, List<String> subscriptions) {
         this.topics = topics;
         this.subscriptions = List.copyOf(subscriptions);
+        this.hasPatterns = !events.isEmpty();
         events.forEach(pattern -> addDestinations(pattern, routes));
         this.topicPattern =
                 Pattern.compile(destinations.stream().map(RouteTopics::topic).collect(Collectors.joining("|")));
@@ -62,6 +65,9 @@ public final class SubscribedTopics {
 
     /** Whether the topic may contain events of the subscription. */
     public boolean contains(String topic) {
+        if (isPrivate(topic)) {
+            return hasPatterns;
+        }
         return !destinations.isEmpty()
                 && topicPattern.matcher(topic).matches()
                 && !topics.isReserved(topic, subscriptions);
@@ -72,7 +78,11 @@ public final class SubscribedTopics {
      * includes topics that only other events reach.
      */
     public boolean isRoutedTo(String topic) {
-        return contains(topic) && routedTo.stream().anyMatch(topic::matches);
+        return contains(topic) && (isPrivate(topic) || routedTo.stream().anyMatch(topic::matches));
+    }
+
+    private boolean isPrivate(String topic) {
+        return topic.equals(topics.inboundEvents());
     }
 
     /** The topics whose names do not depend on the event. */
@@ -90,6 +100,7 @@ public final class SubscribedTopics {
                 .filter(destination -> topic.matches(destination.topic()))
                 .toList();
         return !matching.isEmpty()
+                && !isPrivate(topic)
                 && matching.stream()
                         .allMatch(destination -> destination
                                 .mirror()

@@ -4,7 +4,7 @@ import io.tailrace.contract.Sha256;
 import io.tailrace.contract.record.Bytes;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +46,7 @@ public record Received(
     /** The name of the row that stands for an unreadable record. It is invalid, so no release ever delivers that row. */
     public static final String UNREADABLE_NAME = "tailrace.unreadable";
 
-    /** Keeps the mark far below the limit of a row's headers. */
+    /** Keeps the mark far below the limit of a row's headers, and source and id within that of a webhook's. */
     private static final int MAX_FIELD_LENGTH = 256;
 
     private static final int FIELDS = 9;
@@ -61,7 +61,7 @@ public record Received(
 
     /** Returns a source or id as the mark keeps it. An overlong one becomes its digest, which still tells it from others. */
     public static String bounded(String text) {
-        return text.length() > MAX_FIELD_LENGTH ? "sha256:" + Sha256.hex(text) : wellFormed(text);
+        return Bytes.utf8(text).length() > MAX_FIELD_LENGTH ? "sha256:" + Sha256.hex(text) : wellFormed(text);
     }
 
     /** Returns the mark of a record. */
@@ -106,9 +106,9 @@ public record Received(
         if (!headers.containsKey(HEADER)) {
             return headers;
         }
-        Map<String, String> others = new LinkedHashMap<>(headers);
+        Map<String, String> others = new HashMap<>(headers);
         others.remove(HEADER);
-        return others;
+        return Map.copyOf(others);
     }
 
     /** Returns the value of {@link #HEADER}. */

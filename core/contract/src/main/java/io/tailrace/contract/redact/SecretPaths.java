@@ -2,6 +2,7 @@ package io.tailrace.contract.redact;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.record.Bytes;
 import java.util.Collection;
@@ -34,6 +35,9 @@ public final class SecretPaths {
     /** The quantifiers are possessive: backtracking over a quote or space would make {@code "utf-8"} match. */
     private static final Pattern NON_UTF8_CHARSET =
             Pattern.compile(".*;\\s*charset\\s*=\\s*+\"?+(?!utf-?8\\b).*", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
+
+    /** The mark of a received event is never secret. A replay or recovery would publish a row that has lost it. */
+    private static final List<SecretPath> MARK = List.of(SecretPath.forHeader(Received.HEADER));
 
     private final List<SecretPath> payloadPaths;
     private final Set<String> headerNames;
@@ -105,6 +109,7 @@ public final class SecretPaths {
         try {
             JsonRedactor.Matches found = JsonRedactor.find(
                     bytes, headerNames.stream().map(SecretPath::forHeader).toList());
+            found.ranges().andNot(JsonRedactor.find(bytes, MARK).ranges());
             return Optional.of(Bytes.of(JsonRedactor.replace(bytes, found.ranges(), JSON_EMPTY_STRING))
                     .utf8());
         } catch (JsonRedactor.InvalidJsonException e) {
@@ -149,6 +154,7 @@ public final class SecretPaths {
     private boolean isListed(String key) {
         return !headerNames.isEmpty()
                 && !HeaderName.isReserved(key)
+                && !key.equalsIgnoreCase(Received.HEADER)
                 && (headerNames.contains(SecretPath.ANY) || headerNames.contains(key.toLowerCase(Locale.ROOT)));
     }
 

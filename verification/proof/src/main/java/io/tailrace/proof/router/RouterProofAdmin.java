@@ -2,6 +2,7 @@ package io.tailrace.proof.router;
 
 import static io.tailrace.broker.client.AdminCalls.await;
 
+import io.tailrace.broker.offsets.RouterGroup;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
@@ -82,6 +83,7 @@ final class RouterProofAdmin {
         String group = config.namespace().routerApplicationId();
         return testbed.members(group).stream()
                 .filter(member -> member.groupInstanceId()
+                        .map(id -> id.replace(RouterGroup.INSTANCE_SUFFIX, ""))
                         .filter(id -> id.startsWith(group + "." + instance + "-"))
                         .isPresent())
                 .mapToInt(member -> member.assignment().topicPartitions().size())

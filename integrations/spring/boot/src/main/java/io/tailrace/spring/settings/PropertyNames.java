@@ -139,7 +139,7 @@ final class PropertyNames {
     }
 
     private static String fromVariable(String section, String name) {
-        boolean hasNoDots = section.matches("subscriptions|schedules|limits|headers|users");
+        boolean hasNoDots = section.matches("subscriptions|inbound|schedules|limits|headers|users");
         return name.toLowerCase(Locale.ROOT).replace('_', hasNoDots ? '-' : '.');
     }
 }
