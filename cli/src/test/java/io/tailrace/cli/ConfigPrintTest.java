@@ -80,6 +80,24 @@ class ConfigPrintTest {
     }
 
     @Test
+    void inboundAddsThePrivateTopicAndOnlyReadsTheSenders() throws IOException {
+        String config = SHOP + "inbound: {crm: {topics: [leads]}}";
+        List<String> acls = print(config, "acls").out().lines().toList();
+
+        assertThat(acls)
+                .filteredOn(line -> line.contains("--topic leads"))
+                .hasSize(2)
+                .anyMatch(line -> line.contains("tailrace_executor --operation Read --topic"))
+                .anyMatch(line -> line.contains("tailrace_operator --operation Read --topic"));
+        assertThat(acls)
+                .filteredOn(line -> line.contains("--topic shop.inbound-events"))
+                .singleElement()
+                .asString()
+                .contains("tailrace_router --operation Write");
+        assertThat(print(config, "topics").out()).contains("--create --topic shop.inbound-events ");
+    }
+
+    @Test
     void withoutAutoCreateOnlyTheRoutersStateCanBeCreated() throws IOException {
         assertThat(print(SHOP + "topics: {auto-create: false}", "acls").out().lines())
                 .filteredOn(line -> line.contains("Create") || line.contains("AlterConfigs"))

@@ -16,9 +16,7 @@ public interface WebhookContext extends ExternalContext {
     Optional<EventContent> event();
 
     /** Returns the mark of an event that was received from another service. */
-    default Optional<Received> received() {
-        return Optional.empty();
-    }
+    Optional<Received> received();
 
     /** Returns {@code commands}, or the name of the subscription. */
     String channelName();

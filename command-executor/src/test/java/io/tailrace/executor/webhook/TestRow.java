@@ -1,5 +1,6 @@
 package io.tailrace.executor.webhook;
 
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.redact.SecretMask;
@@ -17,6 +18,7 @@ final class TestRow implements WebhookContext {
     Optional<Bytes> payload = Optional.of(Bytes.utf8("{\"name\": \"Zoë\"}"));
     Optional<String> key = Optional.of("order-4711");
     Optional<EventContent> event = Optional.empty();
+    Optional<Received> received = Optional.empty();
     Origin origin = new Origin("north", "u7", "clerk,admin", "c-1", "k-1", null);
     Map<String, String> headers = Map.of();
     SecretMask mask = SecretMask.NONE;
@@ -89,6 +91,11 @@ final class TestRow implements WebhookContext {
     @Override
     public Optional<EventContent> event() {
         return event;
+    }
+
+    @Override
+    public Optional<Received> received() {
+        return received;
     }
 
     @Override

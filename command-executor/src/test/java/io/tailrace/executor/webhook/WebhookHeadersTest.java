@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.schedule.Occurrence;
 import io.tailrace.executor.claim.EventContent;
@@ -54,6 +55,26 @@ class WebhookHeadersTest {
                         entry("ce-causationid", "k-1"),
                         entry("ce-partitionkey", "Zo%C3%AB%20100%25%0D%0AHost:%20x"),
                         entry("tailrace-headers", "{%22Cookie%22:%22a=b%22}"));
+    }
+
+    @Test
+    void aReceivedEventKeepsItsSendersIdentity() {
+        EventContent.RawMetadata raw = new EventContent.RawMetadata(0, 0, 1_500);
+        row.event = Optional.of(new EventContent("a.b", 1, null, false, "", null, Origin.NONE, raw, false));
+        Optional<Instant> time = Optional.of(Instant.parse("2020-01-01T09:00:00Z"));
+        row.received = Optional.of(new Received(TestRow.ID, "crm", "leads", 0, 0, "/crm", "A 1", time, Optional.empty()));
+
+        assertThat(headers(false))
+                .contains(
+                        entry("Idempotency-Key", TestRow.ID.toString()),
+                        entry("ce-id", "A%201"),
+                        entry("ce-source", "/crm"),
+                        entry("ce-time", "2020-01-01T09:00:00Z"));
+
+        row.received = Optional.of(
+                new Received(TestRow.ID, "crm", "leads", 0, 0, "leads", "", Optional.empty(), Optional.empty()));
+        assertThat(headers(false))
+                .contains(entry("ce-id", TestRow.ID.toString()), entry("ce-time", "1970-01-01T00:00:01.500Z"));
     }
 
     @Test

@@ -51,6 +51,7 @@ class PartRolesTest {
                     .containsExactly(existing);
             assertThat(denied(connection, tables, existing)).isEmpty();
             assertThat(denied(connection, tables, created)).isEmpty();
+            assertThat(mayMovePositions(connection, tables, created)).isTrue();
         }
     }
 
@@ -64,6 +65,8 @@ class PartRolesTest {
             stack.execute(
                     "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO \"%s\", \"%s\"".formatted(executor, nearly),
                     "REVOKE EXECUTE ON FUNCTION tailrace.emit FROM " + TableNames.quoted(nearly),
+                    "GRANT DELETE ON tailrace.outbox TO " + TableNames.quoted(executor),
+                    "GRANT INSERT ON tailrace.outbox TO " + TableNames.quoted(nearly),
                     "CREATE FUNCTION tailrace.own() RETURNS int RETURN 1",
                     "REVOKE ALL ON FUNCTION tailrace.own FROM PUBLIC");
 
@@ -71,6 +74,8 @@ class PartRolesTest {
 
             assertThat(denied(connection, TableNames.DEFAULT, executor)).containsExactly("own");
             assertThat(denied(connection, TableNames.DEFAULT, nearly)).contains("emit", "on_command_deleted");
+            assertThat(mayMovePositions(connection, TableNames.DEFAULT, executor)).isTrue();
+            assertThat(mayMovePositions(connection, TableNames.DEFAULT, nearly)).isFalse();
             assertThat(report.done()).contains("applied R deletions, and granted its new functions to " + executor);
         }
     }
@@ -115,6 +120,11 @@ class PartRolesTest {
         stack.execute("CREATE ROLE " + TableNames.quoted(role));
         roles.add(role);
         return role;
+    }
+
+    private static boolean mayMovePositions(Connection connection, TableNames tables, String role) throws SQLException {
+        return SchemaJdbc.exists(
+                connection, "SELECT WHERE has_table_privilege(?, ?, 'UPDATE')", role, tables.qualified("inbound_position"));
     }
 
     private static List<String> denied(Connection connection, TableNames tables, String role) throws SQLException {

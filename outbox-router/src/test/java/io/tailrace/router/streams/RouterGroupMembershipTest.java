@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.offsets.RouterGroup;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.RetryPolicy;
@@ -34,7 +35,8 @@ class RouterGroupMembershipTest {
                 stack.namespace(), stack.bootstrapServers(), 3, noRoutes, RetryPolicy.EVENTS, Path.of("unused"));
         String topic = stack.createTopic("any", 2);
         try (Admin admin = stack.admin()) {
-            join(config, topic);
+            join(config, topic, RouterGroupMembership.instanceIdPrefix(config) + "-1");
+            assertThat(RouterGroup.obstacleToReceiving(admin, config.namespace())).isEmpty();
             RouterGroupMembership membership = new RouterGroupMembership(admin, config);
             membership.checkCoordinator();
             assertThat(members(admin, config)).containsExactly(RouterGroupMembership.instanceIdPrefix(config) + "-1");
@@ -44,14 +46,18 @@ class RouterGroupMembershipTest {
             assertThat(members(admin, config)).hasSize(1);
             membership.removeMember(stack.namespace() + ".router-some-id-StreamThread-1");
             assertThat(members(admin, config)).isEmpty();
+
+            join(config, topic, stack.namespace() + ".router.old-1");
+            assertThat(RouterGroup.obstacleToReceiving(admin, config.namespace()))
+                    .hasValueSatisfying(text -> assertThat(text).contains(".router.old-1 is too old"));
         }
     }
 
-    /** Joins as the router's first thread, then closes without leaving the group. */
-    private static void join(TailraceConfig config, String topic) {
+    /** Joins as a router's thread, then closes without leaving the group. */
+    private static void join(TailraceConfig config, String topic, String instanceId) {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, config.namespace().routerApplicationId());
-        settings.put(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, RouterGroupMembership.instanceIdPrefix(config) + "-1");
+        settings.put(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         try (KafkaConsumer<byte[], byte[]> member = new KafkaConsumer<>(settings)) {
             member.subscribe(List.of(topic));

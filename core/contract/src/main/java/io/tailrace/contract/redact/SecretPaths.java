@@ -109,7 +109,10 @@ public final class SecretPaths {
         try {
             JsonRedactor.Matches found = JsonRedactor.find(
                     bytes, headerNames.stream().map(SecretPath::forHeader).toList());
-            found.ranges().andNot(JsonRedactor.find(bytes, MARK).ranges());
+            // Any path matches the whole of a document that is no object.
+            if (json.stripLeading().startsWith("{")) {
+                found.ranges().andNot(JsonRedactor.find(bytes, MARK).ranges());
+            }
             return Optional.of(Bytes.of(JsonRedactor.replace(bytes, found.ranges(), JSON_EMPTY_STRING))
                     .utf8());
         } catch (JsonRedactor.InvalidJsonException e) {

@@ -4,6 +4,7 @@ import static io.tailrace.spring.AutoConfigurationTest.OFFLINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.OutboxMode;
@@ -76,6 +77,21 @@ class SettingsTest {
                     .hasEntrySatisfying(
                             "crm.sync", hook -> assertThat(hook.headers()).containsOnlyKeys("X-Api_Key"));
         });
+    }
+
+    @Test
+    void inboundComesFromPropertiesAndVariables() throws IOException {
+        application("""
+                tailrace.inbound.crm: {topics: [leads, "${shop.stage:test}.deals"], eventName: "crm.{eventType}"}
+                """).withPropertyValues(REQUIRED).run(context -> assertThat(
+                        InboundConfig.of(context.getBean(TailraceConfig.class)))
+                .map(each -> each.name() + " " + each.topics() + " " + each.eventName())
+                .containsExactly("crm [leads, test.deals] crm.{eventType}"));
+        withVariables(Map.of("TAILRACE_INBOUND_OLD_ERP_TOPICS", "a,b", "TAILRACE_INBOUND_OLD_ERP_TRUST_ROLES", "on"))
+                .withPropertyValues(REQUIRED)
+                .run(context -> assertThat(InboundConfig.of(context.getBean(TailraceConfig.class)))
+                        .map(each -> each.name() + " " + each.topics() + " " + each.trustRoles())
+                        .containsExactly("old-erp [a, b] true"));
     }
 
     @Test

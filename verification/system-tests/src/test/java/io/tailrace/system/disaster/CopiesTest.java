@@ -63,6 +63,7 @@ class CopiesTest {
             stack.execute(
                     "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')",
                     "INSERT INTO tailrace.delivery (subscription, event_id) VALUES ('billing', gen_random_uuid())",
+                    "INSERT INTO tailrace.inbound_position VALUES ('leads', 0, 'crm', 'id', 17)",
                     "SELECT tailrace.declare_schedule('report', 'work', every => '1 second')");
             original.start(ENGINE);
             assertThat(original.run(ADOPT)).contains("nothing to adopt");
@@ -86,7 +87,9 @@ class CopiesTest {
                     .contains("topics of the original: orders.eu");
             for (String key : List.of("first", "refreshed")) {
                 startExecutor(copy);
-                assertThat(copy.run(ADOPT)).contains("adopted the copy");
+                assertThat(copy.run(ADOPT)).contains("adopted the copy", "subscriptions seek");
+                assertThat(rows.texts("SELECT refusal || turn FROM tailrace.inbound_position"))
+                        .containsExactly("copied1");
                 insert(rows, key);
                 copy.start(ENGINE, ROUTER).run(ADOPT);
                 awaitThat(() -> handled.contains(key));
