@@ -207,7 +207,8 @@ class HandlerContext implements CommandContext, WebhookContext {
         public Instant committedAt() {
             return received()
                     .flatMap(Received::time)
-                    .orElseGet(() -> Instant.ofEpochMilli(super.request.requireEvent().raw().committedMillis()));
+                    .orElseGet(() -> Instant.ofEpochMilli(
+                            super.request.requireEvent().raw().committedMillis()));
         }
 
         @Override

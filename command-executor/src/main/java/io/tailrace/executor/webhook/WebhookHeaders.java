@@ -70,7 +70,11 @@ final class WebhookHeaders {
     private void addIdentity(WebhookContext row) {
         Optional<Received> sent = row.received();
         add(HeaderName.CE_SPECVERSION, "1.0");
-        add(HeaderName.CE_ID, sent.map(Received::id).filter(id -> !id.isEmpty()).orElse(row.id().toString()));
+        add(
+                HeaderName.CE_ID,
+                sent.map(Received::id)
+                        .filter(id -> !id.isEmpty())
+                        .orElse(row.id().toString()));
         add(HeaderName.CE_TYPE, row.name());
         add(HeaderName.CE_SOURCE, sent.map(Received::source).orElse(row.ceSource()));
         add(HeaderName.ATTEMPT, Integer.toString(row.attempt()));
@@ -78,7 +82,9 @@ final class WebhookHeaders {
             add(HeaderName.SUBSCRIPTION, row.channelName());
             add(
                     HeaderName.CE_TIME,
-                    sent.flatMap(Received::time).orElse(Instant.ofEpochMilli(event.raw().committedMillis())).toString());
+                    sent.flatMap(Received::time)
+                            .orElse(Instant.ofEpochMilli(event.raw().committedMillis()))
+                            .toString());
             // The version as written, because no upcaster changes the body.
             add(HeaderName.CE_EVENTVERSION, Integer.toString(event.version()));
             add(HeaderName.REPLAY_ID, event.replayId());

@@ -62,7 +62,8 @@ class WebhookHeadersTest {
         EventContent.RawMetadata raw = new EventContent.RawMetadata(0, 0, 1_500);
         row.event = Optional.of(new EventContent("a.b", 1, null, false, "", null, Origin.NONE, raw, false));
         Optional<Instant> time = Optional.of(Instant.parse("2020-01-01T09:00:00Z"));
-        row.received = Optional.of(new Received(TestRow.ID, "crm", "leads", 0, 0, "/crm", "A 1", time, Optional.empty()));
+        row.received =
+                Optional.of(new Received(TestRow.ID, "crm", "leads", 0, 0, "/crm", "A 1", time, Optional.empty()));
 
         assertThat(headers(false))
                 .contains(

@@ -87,7 +87,8 @@ public final class CopyAdoption {
         changes.add(
                 "cancelled the copy's unfinished commands and inbox rows, deleted its events, and stopped its schedules");
         if (SchemaJdbc.exists(connection, "SELECT FROM " + tables.qualified("inbound_position"))) {
-            changes.add("stopped receiving from other services; to receive in the copy, run tailrace subscriptions seek");
+            changes.add(
+                    "stopped receiving from other services; to receive in the copy, run tailrace subscriptions seek");
         }
         changes.add("adopted the copy of namespace %s: namespace %s, slot %s"
                 .formatted(former.namespace(), ownership.namespace(), ownership.slot()));

@@ -74,7 +74,8 @@ class PartRolesTest {
 
             assertThat(denied(connection, TableNames.DEFAULT, executor)).containsExactly("own");
             assertThat(denied(connection, TableNames.DEFAULT, nearly)).contains("emit", "on_command_deleted");
-            assertThat(mayMovePositions(connection, TableNames.DEFAULT, executor)).isTrue();
+            assertThat(mayMovePositions(connection, TableNames.DEFAULT, executor))
+                    .isTrue();
             assertThat(mayMovePositions(connection, TableNames.DEFAULT, nearly)).isFalse();
             assertThat(report.done()).contains("applied R deletions, and granted its new functions to " + executor);
         }
@@ -124,7 +125,10 @@ class PartRolesTest {
 
     private static boolean mayMovePositions(Connection connection, TableNames tables, String role) throws SQLException {
         return SchemaJdbc.exists(
-                connection, "SELECT WHERE has_table_privilege(?, ?, 'UPDATE')", role, tables.qualified("inbound_position"));
+                connection,
+                "SELECT WHERE has_table_privilege(?, ?, 'UPDATE')",
+                role,
+                tables.qualified("inbound_position"));
     }
 
     private static List<String> denied(Connection connection, TableNames tables, String role) throws SQLException {

@@ -95,7 +95,9 @@ public final class RecordRedactor {
     /** Only proves the delivery. The sender's secrets are unknown here, so payload and custom headers are left out. */
     private OutgoingRecord auditCopyOfReceived(DecodedRecord event, OutgoingRecord delivered) {
         Headers.Builder headers = delivered.headers().onlyKnown().toBuilder()
-                .add(Received.HEADER, Bytes.utf8(delivered.headers().text(Received.HEADER).orElseThrow()))
+                .add(
+                        Received.HEADER,
+                        Bytes.utf8(delivered.headers().text(Received.HEADER).orElseThrow()))
                 .put(DESTINATION, delivered.topic())
                 .put(delivered.value() == null ? PayloadForm.NULL : PayloadForm.OMITTED);
         return auditRecord(event, null, headers);

@@ -36,7 +36,8 @@ class RouterGroupMembershipTest {
         String topic = stack.createTopic("any", 2);
         try (Admin admin = stack.admin()) {
             join(config, topic, RouterGroupMembership.instanceIdPrefix(config) + "-1");
-            assertThat(RouterGroup.obstacleToReceiving(admin, config.namespace())).isEmpty();
+            assertThat(RouterGroup.obstacleToReceiving(admin, config.namespace()))
+                    .isEmpty();
             RouterGroupMembership membership = new RouterGroupMembership(admin, config);
             membership.checkCoordinator();
             assertThat(members(admin, config)).containsExactly(RouterGroupMembership.instanceIdPrefix(config) + "-1");

@@ -70,7 +70,8 @@ final class InboundReader {
         for (String topic : entry.topics()) {
             if (topics.isReserved(topic, subscriptions) || Topics.isInboundEvents(topic)) {
                 section.report(
-                        key, "names the internal topic %s; name a topic to which the sender publishes".formatted(topic));
+                        key,
+                        "names the internal topic %s; name a topic to which the sender publishes".formatted(topic));
             }
             String other = readers.putIfAbsent(List.of(source, topic), entry.name());
             if (other != null) {
@@ -83,7 +84,8 @@ final class InboundReader {
     private void checkRules(ConfigSection all, RoutesConfig routes) {
         routes.rules().stream()
                 .filter(rule -> Stream.of(rule.topic(), rule.legacyTopic())
-                        .anyMatch(topic -> topic.filter(topics.inboundEvents()::equals).isPresent()))
+                        .anyMatch(topic ->
+                                topic.filter(topics.inboundEvents()::equals).isPresent()))
                 .forEach(rule -> all.report("needs the topic %s for itself; give the rule for %s another topic"
                         .formatted(topics.inboundEvents(), rule.pattern())));
     }

@@ -66,8 +66,7 @@ public record Received(
 
     /** Returns the mark of a record. */
     public static Optional<Received> of(Headers headers) {
-        return headers.text(HEADER)
-                .flatMap(value -> read(headers.textOrNull(HeaderName.CE_ID), value));
+        return headers.text(HEADER).flatMap(value -> read(headers.textOrNull(HeaderName.CE_ID), value));
     }
 
     /** Returns the mark of a row, given the members of its column {@code headers}. */
@@ -148,8 +147,8 @@ public record Received(
         return text.indexOf('%') < 0
                 ? text
                 : ESCAPE.matcher(text)
-                        .replaceAll(match -> Matcher.quoteReplacement(
-                                Character.toString(Integer.parseInt(match.group(1), 16))));
+                        .replaceAll(match ->
+                                Matcher.quoteReplacement(Character.toString(Integer.parseInt(match.group(1), 16))));
     }
 
     /** An unpaired surrogate would make the row malformed. */

@@ -60,7 +60,9 @@ class ReceivedTest {
                     .replace(from, from + random.nextInt(4), text(random))
                     .toString();
 
-            assertThat(Received.read(ID.toString(), damaged).map(Received::rowId).orElse(ID))
+            assertThat(Received.read(ID.toString(), damaged)
+                            .map(Received::rowId)
+                            .orElse(ID))
                     .as("seed %d", seed)
                     .isEqualTo(ID);
         }

@@ -34,8 +34,9 @@ public final class RouterGroup {
     public static Optional<String> obstacleToReceiving(Admin admin, Namespace namespace) {
         Collection<MemberDescription> members = members(admin, namespace.routerApplicationId());
         if (members.isEmpty()) {
-            return Optional.of("no router is running, so it is unknown whether the routers keep received events private;"
-                    + " start one");
+            return Optional.of(
+                    "no router is running, so it is unknown whether the routers keep received events private;"
+                            + " start one");
         }
         return members.stream()
                 .map(member -> member.groupInstanceId().orElse(member.clientId()))

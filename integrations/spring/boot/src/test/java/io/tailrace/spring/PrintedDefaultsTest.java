@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.ConfigKeys;
 import io.tailrace.contract.config.ConfigReference;
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.Origin;
 import io.tailrace.contract.config.Setting;
 import io.tailrace.contract.config.Settings;
@@ -47,6 +48,7 @@ class PrintedDefaultsTest {
             router: {retry: {base: 1s}, routes: {on-dead-letter: halt-key, audit: false, rules: [{pattern: a.*}]}}
             executor: {retry-by-name: {a: {}, "*": {cap: 1h}}, webhooks: {a: {url: "https://a.invalid"}}}
             subscriptions: {a: {}, hook: {events: [a.*], webhook: {url: "https://a.invalid"}}}
+            inbound: {a: {topics: [leads]}}
             schedules: {a: {command: a, every: 1h}}
             limits: {a: {commands: [a], rate: 5/s}}
             """;
@@ -204,6 +206,7 @@ class PrintedDefaultsTest {
         return List.of(
                 config,
                 config.incomplete(),
+                InboundConfig.of(config),
                 WebhookSettings.ofCommands(config),
                 WebhookSettings.ofSubscriptions(config),
                 Stream.of("partitions", "replication", "min-insync-replicas")

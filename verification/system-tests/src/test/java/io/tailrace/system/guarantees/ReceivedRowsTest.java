@@ -112,8 +112,7 @@ class ReceivedRowsTest {
         Received mark = new Received(id, "crm", "leads", 0, 7, "crm/db", "7", Optional.of(SENT), Optional.empty());
         stack.execute("""
                 INSERT INTO tailrace.outbox (id, event_name, payload, tenant_id, correlation_id, headers)
-                VALUES ('%s', 'sales.order-placed', '{"n": 1}', 'north', 'c-1', '{"channel": "web"%s}')"""
-                .formatted(id, isReceived ? ", \"%s\": \"%s\"".formatted(Received.HEADER, mark.text()) : ""));
+                VALUES ('%s', 'sales.order-placed', '{"n": 1}', 'north', 'c-1', '{"channel": "web"%s}')""".formatted(id, isReceived ? ", \"%s\": \"%s\"".formatted(Received.HEADER, mark.text()) : ""));
         return id;
     }
 }
