@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +25,12 @@ public record InboundConfig(String name, List<String> topics, String eventName, 
         PLAIN,
         /** The value is framed for a schema registry. */
         REGISTRY
+    }
+
+    /** Finds the value of a record's header. */
+    public interface HeaderLookup {
+        @Nullable
+        String find(String name);
     }
 
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_-]{0,59}");
@@ -79,21 +84,12 @@ public record InboundConfig(String name, List<String> topics, String eventName, 
         return !names(Settings.of(config)).isEmpty();
     }
 
-    /** Returns the headers that {@link #eventName} refers to. */
-    public List<String> nameHeaders() {
-        return PLACEHOLDER
-                .matcher(eventName)
-                .results()
-                .map(match -> match.group(1))
-                .toList();
-    }
-
     /** Fills in {@link #eventName}. Returns empty if a header is missing; the result may be an invalid name. */
-    public Optional<String> nameOf(Function<String, @Nullable String> headers) {
+    public Optional<String> nameOf(HeaderLookup headers) {
         StringBuilder filled = new StringBuilder();
         Matcher placeholder = PLACEHOLDER.matcher(eventName);
         while (placeholder.find()) {
-            String value = headers.apply(placeholder.group(1));
+            String value = headers.find(placeholder.group(1));
             if (value == null) {
                 return Optional.empty();
             }
