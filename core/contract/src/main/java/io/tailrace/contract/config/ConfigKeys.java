@@ -2,6 +2,7 @@ package io.tailrace.contract.config;
 
 import static io.tailrace.contract.config.ConfigKey.NOT_SET;
 
+import io.tailrace.contract.config.ContractsConfig.Subjects;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
@@ -575,6 +576,42 @@ public final class ConfigKeys {
             ValueType.oneOf(List.of("tenant")),
             NOT_SET,
             "Counts each tenant separately. The rows without a tenant count as one tenant.");
+
+    static final ConfigKey<String> CONTRACTS_DIRECTORY = key(
+            "contracts.directory",
+            ValueType.TEXT,
+            "",
+            "The directory with a schema file for each event name and version: a path, which may be relative to"
+                    + " the working directory, or `classpath:contracts`. Give it to every process, because the files"
+                    + " also mark secrets.");
+    static final ConfigKey<String> REGISTRY_URL = key(
+            "contracts.registry.url",
+            new ValueType<>(KeyDefinition.Kind.TEXT, "text", ContractsReader::parseUrl, text -> text),
+            "",
+            "The address of a Confluent-compatible schema registry. Only encoded topics need one, whether you"
+                    + " send or receive them.");
+    static final ConfigKey<String> REGISTRY_TOPICS = optional(
+            "contracts.registry.topics",
+            ValueType.NAMES,
+            NOT_SET,
+            "The destinations whose events the router encodes, where `*` stands for any text. Each event that"
+                    + " goes there needs a contract. Other destinations get the JSON.");
+    static final ConfigKey<Subjects> REGISTRY_SUBJECTS = key(
+            "contracts.registry.subjects",
+            ValueType.oneOf(Subjects.class),
+            Subjects.TOPIC_RECORD,
+            "Whether a schema's subject is `<topic>-<record>`, `<topic>-value` or `<record>`. Choose `topic` only"
+                    + " if each encoded topic carries one event name.");
+    static final ConfigKey<String> REGISTRY_AUTHORIZATION = secret(
+            "contracts.registry.authorization",
+            ValueType.TEXT,
+            "The value of the header `Authorization`, such as `Bearer ${file:/path}`. The file is read again, so a"
+                    + " rotation needs no restart.");
+    static final ConfigKey<String> REGISTRY_SSL = secret(
+            "contracts.registry.ssl.*",
+            ValueType.TEXT,
+            "A private authority or a client certificate for the registry, in Kafka's `ssl.` properties without that"
+                    + " prefix, such as `truststore.location`. The values are never printed.");
 
     static final ConfigKey<String> REDACT_EVENTS = key(
             "redact.events.*",

@@ -102,6 +102,7 @@ public final class ConfigReader {
                 .read(executorSection, subscriptionSections, root.section("limits"));
         Value<ExecutorConfig> executor = readExecutor(executorSection, retry, handlers);
         List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
+        Value<ContractsConfig> contracts = ContractsReader.read(root.section("contracts"));
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
         Value<VerifyConfig> verify = readVerify(root.section("verify"));
@@ -124,7 +125,7 @@ public final class ConfigReader {
                 verify.get(),
                 schedules.stream().map(Value::get).toList(),
                 List.copyOf(handlers.get().limits().values()),
-                stated.apply(handlers.get())));
+                stated.apply(handlers.get()).with(contracts.get())));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {

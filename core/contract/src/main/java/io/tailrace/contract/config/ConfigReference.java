@@ -171,6 +171,10 @@ public final class ConfigReference {
                 A limit bounds the runs of some names across all executors of a source. The `*` is its name, in 1 to 64
                 characters of a-z, 0-9, `_` and `-`. Every limit that matches a row applies to it.
                 """;
+            case "contracts" -> """
+                A [contract](../use/contracts.md) is the schema of an event. The router checks each event against it, and
+                can encode it for a schema registry. The files are read at the start.
+                """;
             case "redact" -> """
                 These keys name the [secrets](../use/payloads.md#secrets) in your rows. Destinations and handlers still receive
                 them, but logs, errors, dead letters and the audit feed do not.

@@ -34,21 +34,36 @@ public final class StatedSettings {
     /** Carried here, because every copy of a configuration keeps this component. */
     private final Settings settings;
 
+    private final ContractsConfig contracts;
+
     StatedSettings(List<ConfigKey<?>> keys, Map<String, ?> tree, Surroundings surroundings, HandlerSettings asRead) {
-        this(keys, surroundings, asRead, Settings.NONE);
+        this(keys, surroundings, asRead, Settings.NONE, ContractsConfig.NONE);
         tree.forEach((name, node) -> collect(List.of(name), node));
     }
 
     private StatedSettings(
-            List<ConfigKey<?>> keys, Surroundings surroundings, HandlerSettings asRead, Settings settings) {
+            List<ConfigKey<?>> keys,
+            Surroundings surroundings,
+            HandlerSettings asRead,
+            Settings settings,
+            ContractsConfig contracts) {
         this.keys = keys;
         this.surroundings = surroundings;
         this.asRead = asRead;
         this.settings = settings;
+        this.contracts = contracts;
     }
 
     StatedSettings with(Settings changed, Set<List<String>> declared) {
-        StatedSettings copy = new StatedSettings(keys, surroundings, asRead, changed);
+        return copy(changed, contracts, declared);
+    }
+
+    StatedSettings with(ContractsConfig loaded) {
+        return copy(settings, loaded, Set.of());
+    }
+
+    private StatedSettings copy(Settings changed, ContractsConfig loaded, Set<List<String>> declared) {
+        StatedSettings copy = new StatedSettings(keys, surroundings, asRead, changed, loaded);
         copy.values.putAll(values);
         copy.declaredKeys.addAll(declaredKeys);
         copy.declaredKeys.addAll(declared);
@@ -57,6 +72,10 @@ public final class StatedSettings {
 
     Settings settings() {
         return settings;
+    }
+
+    ContractsConfig contracts() {
+        return contracts;
     }
 
     private void collect(List<String> path, @Nullable Object node) {

@@ -53,7 +53,8 @@ public record TailraceConfig(
         Objects.requireNonNull(router, "router");
         Objects.requireNonNull(executor, "executor");
         subscriptions = List.copyOf(subscriptions);
-        Objects.requireNonNull(redact, "redact");
+        // Here, so that no copy with other redaction settings loses the secrets of the contracts.
+        redact = stated.contracts().addSecretsTo(Objects.requireNonNull(redact, "redact"));
         Objects.requireNonNull(retention, "retention");
         Objects.requireNonNull(http, "http");
         Objects.requireNonNull(console, "console");
