@@ -25,6 +25,7 @@ import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.inbound.Receiver;
 import io.tailrace.executor.metrics.HandlerMetrics;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.schedule.DeclaredSchedules;
@@ -76,6 +77,9 @@ public final class CommandExecutor implements Part {
 
     /** Guarded by this, as are the other mutable fields. */
     private Handlers handlers;
+
+    /** Present if the source has an inbound. */
+    private Optional<Receiver> receiver = Optional.empty();
 
     /** Subscriptions derive their topics from these routes. */
     private volatile RoutesConfig routes;
@@ -154,7 +158,8 @@ public final class CommandExecutor implements Part {
                 .map(ChannelWorkers::health)
                 .filter(health -> !health.isReady())
                 .findFirst()
-                .orElse(ownHealth);
+                // A topic that waits leaves the executor ready, so that handlers run on and a rolling update can finish.
+                .orElseGet(() -> new Health(State.READY, receiver.map(Receiver::detail).orElse("")));
     }
 
     @Override
@@ -185,6 +190,7 @@ public final class CommandExecutor implements Part {
                         webhooks.put(name, WebhookHandler.ofSubscription(name, webhook, handlers, clock)));
         ExecutorChecks.requireConfigured(config, handlers);
         DeclaredSchedules.requireStorable(config, handlers);
+        receiver = Receiver.of(config, registry, clock).map(workers::closeOnStop);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);
         workers.open(
                 admin -> refreshCommands(admin, peers), new ChannelHandlers(Topics.COMMANDS, handlers), peers, clock);
@@ -284,6 +290,7 @@ public final class CommandExecutor implements Part {
         workers.consume(consumerSpec);
         workers.closeOnStop(peers.start());
         subscriptions.forEach(ChannelWorkers::startSource);
+        receiver.ifPresent(Receiver::start);
         workers.markReady();
     }
 }

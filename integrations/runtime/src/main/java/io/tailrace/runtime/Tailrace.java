@@ -11,6 +11,7 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.DeclaredSettings;
@@ -113,6 +114,7 @@ public final class Tailrace implements AutoCloseable {
                 || !handlers.events().subscriptions().isEmpty()
                 || !handlers.schedules().isEmpty()
                 || !config.schedules().isEmpty()
+                || InboundConfig.isConfigured(config)
                 || !config.executor().webhooks().isEmpty()
                 || !WebhookSettings.ofSubscriptions(config).isEmpty();
     }

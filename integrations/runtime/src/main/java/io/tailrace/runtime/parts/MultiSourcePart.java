@@ -110,15 +110,15 @@ public final class MultiSourcePart implements Part {
 
     static Health combineHealth(Map<String, Health> healths) {
         List<State> states = healths.values().stream().map(Health::state).toList();
-        List<String> notReady = new ArrayList<>();
+        List<String> remarks = new ArrayList<>();
         healths.forEach((source, health) -> {
-            if (!health.isReady()) {
-                notReady.add("source %s is %s %s"
+            if (!health.isReady() || !health.detail().isEmpty()) {
+                remarks.add("source %s is %s %s"
                         .formatted(source, health.state().name().toLowerCase(Locale.ROOT), oneLine(health.detail()))
                         .strip());
             }
         });
-        String detail = String.join("; ", notReady);
+        String detail = String.join("; ", remarks);
         if (states.contains(State.STANDBY) && healths.values().stream().allMatch(Health::isAvailable)) {
             return new Health(State.STANDBY, detail, true);
         }

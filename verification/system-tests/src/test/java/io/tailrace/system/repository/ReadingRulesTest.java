@@ -41,6 +41,8 @@ class ReadingRulesTest {
                         "executor.consumer.AssignedPartitions",
                         "executor.scrub.SecretScrubber",
                         "router.topology.GatedConsumer",
+                        // Follows another service's topics until it is stopped, from positions in the database.
+                        "executor.inbound.InboundConsumer",
                         INDEPENDENT_READER)
                 .should()
                 .accessTargetWhere(describe(

@@ -1,0 +1,167 @@
+package io.tailrace.executor.inbound;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.broker.offsets.RouterSupport;
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Asks Kafka about the sender's topics and the own routers. It has a thread, so that no batch waits for it. Thread-safe. */
+final class KafkaWatch implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaWatch.class);
+
+    private static final Duration INTERVAL = Duration.ofSeconds(2);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
+
+    /** A topic as Kafka describes it. */
+    record Topic(String id, List<TopicPartition> partitions) {
+
+        static Topic of(TopicDescription topic) {
+            return new Topic(
+                    topic.topicId().toString(),
+                    IntStream.range(0, topic.partitions().size())
+                            .mapToObj(number -> new TopicPartition(topic.name(), number))
+                            .toList());
+        }
+    }
+
+    /**
+     * What Kafka said a moment ago.
+     *
+     * @param problems by topic, why it is not among {@code topics}
+     * @param ends the high watermarks that are known
+     * @param obstacle why no event may be inserted now
+     */
+    record View(
+            Map<String, Topic> topics,
+            Map<String, String> problems,
+            Map<TopicPartition, Long> ends,
+            Optional<String> obstacle) {}
+
+    private final TailraceConfig config;
+    private final Set<String> topics;
+    private final Admin admin;
+    private final BackgroundLoop loop;
+    private volatile @Nullable View latest;
+
+    /** These would skip the events that arrive before their first start. Used only by the loop's thread. */
+    private final List<String> unstarted = new ArrayList<>();
+
+    KafkaWatch(TailraceConfig config, Set<String> topics) {
+        this.config = config;
+        this.topics = topics;
+        config.subscriptions().stream()
+                .filter(subscription -> subscription.from() == SubscriptionConfig.From.LATEST)
+                .forEach(subscription -> unstarted.add(subscription.name()));
+        this.admin = KafkaClients.admin(ClientSettings.withShortTimeouts(config.kafka(), CALL_TIMEOUT));
+        this.loop = BackgroundLoop.every("tailrace-receiver-watch", INTERVAL, this::look, this::fail);
+    }
+
+    void start() {
+        loop.start();
+    }
+
+    /** Empty until Kafka has first answered or failed. */
+    Optional<View> latest() {
+        return Optional.ofNullable(latest);
+    }
+
+    /** Asks Kafka now, on the caller's thread. Empty if the topic does not exist. */
+    Optional<Topic> describe(String topic) {
+        return Optional.ofNullable(AdminCalls.describeExisting(admin, List.of(topic)).get(topic))
+                .map(Topic::of);
+    }
+
+    /** Asks Kafka now, on the caller's thread. */
+    Map<TopicPartition, Long> offsets(Collection<TopicPartition> partitions, OffsetSpec spec) {
+        return AdminCalls.listOffsets(admin, partitions, spec);
+    }
+
+    private void look() {
+        Map<String, Topic> found = new HashMap<>();
+        Map<String, String> problems = new HashMap<>();
+        admin.describeTopics(topics).topicNameValues().forEach((name, future) -> {
+            try {
+                found.put(name, Topic.of(AdminCalls.await(future)));
+            } catch (UnknownTopicOrPartitionException e) {
+                problems.put(name, "the topic does not exist; check its name, or let its sender create it");
+            } catch (KafkaException e) {
+                problems.put(name, explain(e));
+            }
+        });
+        latest = new View(found, problems, ends(found.values()), obstacle());
+    }
+
+    /** They only serve the lag and the barriers, so a partition without a leader does not stop the others. */
+    private Map<TopicPartition, Long> ends(Collection<Topic> found) {
+        try {
+            return offsets(
+                    found.stream().flatMap(topic -> topic.partitions().stream()).toList(), OffsetSpec.latest());
+        } catch (KafkaException e) {
+            LOG.debug("The end offsets of the received topics cannot be read", e);
+            return latest().map(View::ends).orElse(Map.of());
+        }
+    }
+
+    private Optional<String> obstacle() {
+        try {
+            unstarted.removeIf(this::hasStarted);
+            if (!unstarted.isEmpty()) {
+                return Optional.of("subscription %s has from: latest and has never run, so it would skip these events; start an executor with its handlers"
+                        .formatted(unstarted.get(0)));
+            }
+            return ROUTERGATE;
+        } catch (KafkaException e) {
+            return Optional.of("the state of the routers and subscriptions is unknown. " + explain(e));
+        }
+    }
+
+    private boolean hasStarted(String subscription) {
+        String group = config.namespace().executorGroup(subscription, config.source().name());
+        return new GroupOffsetInitializer(admin, config, group)
+                .hasStarted(config.topicNames().redelivery(subscription));
+    }
+
+    private String explain(KafkaException error) {
+        if (error instanceof InterruptException) {
+            throw error;
+        }
+        return KafkaErrors.describe(error, config.kafka(), "Describe");
+    }
+
+    /** An outdated view must not keep the way open. */
+    private void fail(Throwable bug) {
+        latest = new View(Map.of(), Map.of(), Map.of(), Optional.of("Kafka cannot be asked: " + bug));
+        LOG.error("Unexpected error while looking at the received topics; will retry", bug);
+    }
+
+    @Override
+    public void close() {
+        loop.stopNow();
+        admin.close(Duration.ZERO);
+    }
+}

@@ -1,0 +1,181 @@
+package io.tailrace.executor.inbound;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.TopicSchemaStore;
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.ContractsConfig;
+import io.tailrace.contract.config.InboundConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.Formats;
+import io.tailrace.contract.format.RegistrySettings;
+import io.tailrace.contract.format.RegistryUnavailableException;
+import io.tailrace.executor.claim.InboundTable;
+import io.tailrace.executor.inbound.InboundDecoder.EncodedValues;
+import io.tailrace.postgres.AdvisoryLocks;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Inserts the records of other services' topics into the outbox of one source. Every executor has a receiver, and an
+ * advisory lock lets one of them work. A single one serves all inbounds, so that two topics cannot race for one event id.
+ * Thread-safe; single use.
+ */
+public final class Receiver implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Receiver.class);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
+
+    private final TailraceConfig config;
+    private final Map<String, String> inboundOfTopic = new TreeMap<>();
+    private final Map<String, InboundDecoder> decoders = new TreeMap<>();
+    private final InboundStatus status;
+    private final BackgroundLoop loop;
+
+    // Used only by the loop's thread.
+    private @Nullable Connection connection;
+    private @Nullable ReceiverSession session;
+
+    Receiver(TailraceConfig config, EncodedValues encoded, MeterRegistry registry) {
+        this.config = config;
+        for (InboundConfig inbound : InboundConfig.of(config)) {
+            InboundDecoder decoder = new InboundDecoder(inbound, config.ceSource(), encoded);
+            inbound.topics().forEach(topic -> {
+                inboundOfTopic.put(topic, inbound.name());
+                decoders.put(topic, decoder);
+            });
+        }
+        this.status = new InboundStatus(registry, config.source().name(), inboundOfTopic);
+        this.loop = BackgroundLoop.paced(
+                        "tailrace-receiver-" + config.source().name(), RETRY_INTERVAL, this::step, this::logUnexpected)
+                .whenEnded(this::endSession);
+    }
+
+    /**
+     * Returns the receiver of a source, or empty if that has no inbound. No connection is opened before {@link #start}.
+     *
+     * @param config a configuration with exactly one source
+     * @throws StartRefused if encoded topics could not be decoded
+     */
+    public static Optional<Receiver> of(TailraceConfig config, MeterRegistry registry, Clock clock) {
+        List<InboundConfig> inbounds = InboundConfig.of(config);
+        return inbounds.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Receiver(config, encodedValues(config, inbounds, clock), registry));
+    }
+
+    private static EncodedValues encodedValues(TailraceConfig config, List<InboundConfig> inbounds, Clock clock) {
+        Optional<RegistrySettings> settings = ContractsConfig.of(config).registry();
+        if (settings.isPresent()) {
+            return Formats.require("contracts.registry").registry(settings.get(), new TopicSchemaStore(config), clock)::decode;
+        }
+        for (InboundConfig inbound : inbounds) {
+            if (inbound.encoding() == InboundConfig.Encoding.REGISTRY) {
+                throw new StartRefused("inbound.%s.encoding is registry, but no registry is named; set contracts.registry.url"
+                        .formatted(inbound.name()));
+            }
+        }
+        // Stored as they are, such values could never be replayed as JSON.
+        return (framed, isTrusted) -> {
+            throw new RegistryUnavailableException("set contracts.registry.url to the sender's registry, and restart");
+        };
+    }
+
+    public void start() {
+        loop.start();
+    }
+
+    /** Names the topics that wait or are refused, with cause and fix; empty if there are none. */
+    public String detail() {
+        return status.detail();
+    }
+
+    private Duration step() {
+        try {
+            if (session == null) {
+                session = tryToBegin();
+            }
+            if (session != null) {
+                return session.step();
+            }
+            status.standBy();
+        } catch (SQLException e) {
+            fail(explain(e));
+        } catch (KafkaException e) {
+            fail(loop.isStopped() ? "" : KafkaErrors.describe(e, config.kafka()));
+        } catch (RuntimeException | Error bug) {
+            // The consumer may be past records that were not stored.
+            endSession();
+            fail("unexpected " + bug.getClass().getName() + "; see the executor's log");
+            throw bug;
+        }
+        endSession();
+        return RETRY_INTERVAL;
+    }
+
+    private @Nullable ReceiverSession tryToBegin() throws SQLException {
+        Connection opened = Sessions.of(config.source(), SessionPurpose.WORKER)
+                .named("tailrace receiver")
+                .socketTimeout(InboundTable.IDLE_LIMIT)
+                .open();
+        connection = opened;
+        AdvisoryLocks.expireAfter(opened, InboundTable.IDLE_LIMIT);
+        return AdvisoryLocks.tryLock(opened, "tailrace receiver of " + config.source().tables().schema())
+                ? new ReceiverSession(config, opened, inboundOfTopic, decoders, status)
+                : null;
+    }
+
+    static String explain(SQLException error) {
+        String message = String.valueOf(error.getMessage()).lines().findFirst().orElse("");
+        return switch (Objects.requireNonNullElse(error.getSQLState(), "")) {
+            case "42P01" -> "the schema is too old for inbound; run tailrace db migrate (" + message + ")";
+            case "42501" -> "the executor's role lacks a right; tailrace db check names the grant (" + message + ")";
+            default -> "the database cannot store received events: " + message;
+        };
+    }
+
+    private void fail(String reason) {
+        if (!loop.isStopped()) {
+            status.fail(reason);
+        }
+    }
+
+    private void logUnexpected(Throwable bug) {
+        LOG.error("Unexpected error while receiving; will retry: source={}", config.source().name(), bug);
+    }
+
+    /** Releases the lock. */
+    private void endSession() {
+        Connection locked = connection;
+        ReceiverSession ended = session;
+        connection = null;
+        session = null;
+        try (locked;
+                ended) {
+            LOG.trace("The receiver's session ends");
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("The receiver's session did not close cleanly", e);
+        }
+    }
+
+    @Override
+    public void close() {
+        loop.close();
+        status.close();
+    }
+}

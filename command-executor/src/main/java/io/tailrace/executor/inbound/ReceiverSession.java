@@ -1,0 +1,240 @@
+package io.tailrace.executor.inbound;
+
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.RegistryUnavailableException;
+import io.tailrace.executor.claim.InboundTable;
+import io.tailrace.executor.claim.InboundTable.Position;
+import io.tailrace.executor.claim.ReceivedRow;
+import io.tailrace.executor.inbound.InboundStatus.Outcome;
+import io.tailrace.executor.inbound.KafkaWatch.View;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+
+/**
+ * Receives for as long as one database session holds the lock. Not thread-safe.
+ *
+ * <p>Between two steps, the consumer stands at the stored position in each assigned partition. A step that cannot store
+ * all that it has polled therefore unassigns the partition, which makes the next assignment seek.
+ */
+final class ReceiverSession implements AutoCloseable {
+
+    /** How soon a seek takes effect on an idle topic. The queries also keep the session from expiring. */
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
+
+    private static final Duration IDLE_PAUSE = Duration.ofMillis(200);
+
+    /** A slow registry must not let the session expire before anything is stored. */
+    private static final Duration DECODE_LIMIT = Duration.ofSeconds(5);
+
+    private final TailraceConfig config;
+    private final Map<String, InboundDecoder> decoders;
+    private final InboundStatus status;
+    private final InboundTable table;
+    private final BatchWriter writer;
+    private final InboundConsumer consumer;
+    private final KafkaWatch watch;
+    private final TopicGates gates;
+
+    /** The rows of the table, as this session last read or wrote them. */
+    private final Map<TopicPartition, Position> positions = new HashMap<>();
+
+    private Deadline nextRefresh = Deadline.after(Duration.ZERO);
+
+    /** What one poll has given. */
+    private static final class Batch {
+        final List<Position> advanced = new ArrayList<>();
+        final List<ReceivedRow> rows = new ArrayList<>();
+        final List<String> ignoredTopics = new ArrayList<>();
+        final List<TopicPartition> unfinished = new ArrayList<>();
+        final Deadline limit = Deadline.after(DECODE_LIMIT);
+    }
+
+    /** @param decoders by topic */
+    ReceiverSession(
+            TailraceConfig config,
+            Connection connection,
+            Map<String, String> inboundOfTopic,
+            Map<String, InboundDecoder> decoders,
+            InboundStatus status)
+            throws SQLException {
+        this.config = config;
+        this.decoders = decoders;
+        this.status = status;
+        this.table = new InboundTable(connection, config.source().tables());
+        // Fails without the table, before a Kafka client is made.
+        table.load(List.of());
+        this.writer = new BatchWriter(connection, table);
+        this.consumer = new InboundConsumer(config.kafka());
+        this.watch = new KafkaWatch(config, decoders.keySet());
+        this.gates = new TopicGates(config, inboundOfTopic, table, watch, status);
+        watch.start();
+    }
+
+    /**
+     * Receives one poll, and returns the pause before the next.
+     *
+     * @throws SQLException if the session cannot go on
+     */
+    Duration step() throws SQLException {
+        if (nextRefresh.isExpired()) {
+            refresh();
+        }
+        if (consumer.assigned().isEmpty()) {
+            return IDLE_PAUSE;
+        }
+        try {
+            receive();
+        } catch (OffsetOutOfRangeException outOfRange) {
+            unassign(consumer.assigned());
+            gates.refuseOutOfRange(outOfRange.partitions().stream()
+                    .map(this::position)
+                    .toList());
+        } catch (InterruptException stopping) {
+            throw stopping;
+        } catch (KafkaException e) {
+            Set<String> topics = e instanceof TopicAuthorizationException denied && !denied.unauthorizedTopics().isEmpty()
+                    ? denied.unauthorizedTopics()
+                    : decoders.keySet();
+            holdTopics(topics, KafkaErrors.describe(e, config.kafka(), "Read"));
+        } catch (SQLException e) {
+            // If the connection is lost, the next refresh ends the session.
+            holdTopics(decoders.keySet(), Receiver.explain(e));
+        }
+        return Duration.ZERO;
+    }
+
+    private void refresh() throws SQLException {
+        Map<TopicPartition, Position> known = Map.copyOf(positions);
+        List<Position> stored = table.load(decoders.keySet());
+        positions.clear();
+        stored.forEach(position -> positions.put(TopicGates.partitionOf(position), position));
+        if (known.values().stream().anyMatch(this::wasMoved)) {
+            consumer.close();
+            gates.reset();
+        }
+        Optional<View> view = watch.latest();
+        if (view.isPresent()) {
+            Map<TopicPartition, Position> open = new HashMap<>();
+            gates.open(stored, view.get()).forEach(position -> open.put(TopicGates.partitionOf(position), position));
+            // The gates may have read the table again, after a seek.
+            positions.putAll(open);
+            if (stored.stream().anyMatch(this::wasMoved)) {
+                consumer.close();
+            }
+            consumer.assign(open);
+            nextRefresh = Deadline.after(REFRESH_INTERVAL);
+        }
+    }
+
+    private boolean wasMoved(Position earlier) {
+        Position now = positions.get(TopicGates.partitionOf(earlier));
+        return now == null || now.turn() != earlier.turn() || now.nextOffset() != earlier.nextOffset();
+    }
+
+    private void receive() throws SQLException {
+        ConsumerRecords<byte[], byte[]> polled = consumer.poll();
+        Batch batch = new Batch();
+        for (TopicPartition partition : consumer.assigned()) {
+            Position stored = position(partition);
+            Position next = decode(polled.records(partition), partition, batch)
+                    .orElseGet(() -> consumer.positionAfter(polled, partition, stored));
+            if (next.nextOffset() != stored.nextOffset()) {
+                batch.advanced.add(next);
+            }
+        }
+        if (!batch.advanced.isEmpty()) {
+            Optional<List<ReceivedRow>> inserted = writer.write(batch.advanced, batch.rows);
+            if (inserted.isEmpty()) {
+                unassign(consumer.assigned());
+                return;
+            }
+            batch.advanced.forEach(position -> positions.put(TopicGates.partitionOf(position), position));
+            count(batch, inserted.get());
+        }
+        if (!batch.unfinished.isEmpty()) {
+            unassign(batch.unfinished);
+        }
+    }
+
+    /** Adds the records' rows to the batch. Returns the position at which it had to stop; empty if it took all. */
+    private Optional<Position> decode(List<ConsumerRecord<byte[], byte[]>> records, TopicPartition partition, Batch batch) {
+        Position stored = position(partition);
+        InboundDecoder decoder = Objects.requireNonNull(decoders.get(partition.topic()));
+        int done = 0;
+        try {
+            for (; done < records.size() && !batch.limit.isExpired(); done++) {
+                decoder.decode(records.get(done), stored.topicId())
+                        .ifPresentOrElse(batch.rows::add, () -> batch.ignoredTopics.add(partition.topic()));
+            }
+        } catch (RegistryUnavailableException e) {
+            gates.hold(
+                    List.of(partition),
+                    "an encoded record needs its schema: " + e.getMessage(),
+                    DECODE_LIMIT.minus(batch.limit.remaining()));
+        }
+        if (done == records.size()) {
+            return Optional.empty();
+        }
+        batch.unfinished.add(partition);
+        return Optional.of(done == 0 ? stored : InboundConsumer.after(records.get(done - 1), stored));
+    }
+
+    private void count(Batch batch, List<ReceivedRow> inserted) {
+        Map<String, Integer> repeats = new HashMap<>();
+        batch.rows.forEach(row -> repeats.merge(row.mark().topic(), 1, Integer::sum));
+        for (ReceivedRow row : inserted) {
+            repeats.merge(row.mark().topic(), -1, Integer::sum);
+            status.count(row.mark().topic(), row.isUnreadable() ? Outcome.UNREADABLE : Outcome.STORED, 1);
+        }
+        repeats.forEach((topic, count) -> status.count(topic, Outcome.REPEATED, count));
+        batch.ignoredTopics.forEach(topic -> status.count(topic, Outcome.IGNORED, 1));
+    }
+
+    private void holdTopics(Set<String> topics, String reason) {
+        gates.hold(
+                consumer.assigned().stream()
+                        .filter(partition -> topics.contains(partition.topic()))
+                        .toList(),
+                reason,
+                Duration.ZERO);
+        unassign(consumer.assigned());
+    }
+
+    /** The next step assigns those again that may be read. */
+    private void unassign(Collection<TopicPartition> partitions) {
+        Map<TopicPartition, Position> rest = new HashMap<>(positions);
+        rest.keySet().retainAll(consumer.assigned());
+        partitions.forEach(rest::remove);
+        consumer.assign(rest);
+        nextRefresh = Deadline.after(Duration.ZERO);
+    }
+
+    private Position position(TopicPartition partition) {
+        return Objects.requireNonNull(positions.get(partition));
+    }
+
+    @Override
+    public void close() {
+        try (watch) {
+            consumer.close();
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package io.tailrace.executor.inbound;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+/** Derives the ids of received rows. The inbox stores them, so a change here would let old events take effect again. */
+final class RowIds {
+
+    private RowIds() {}
+
+    /** A UUID stays, so that both services know the event under one id. */
+    static UUID ofEvent(String source, String id) {
+        return isUuid(id) ? UUID.fromString(id) : ofName(source, id);
+    }
+
+    /** For an id that is no UUID, or whose UUID another source has used. */
+    static UUID ofName(String source, String id) {
+        return named("event", source.length() + " " + source + id);
+    }
+
+    /** For a record without an id. The timestamp tells it from one that takes its offset after a truncation. */
+    static UUID ofPosition(String topicId, ConsumerRecord<?, ?> record) {
+        return named("position", topicId + " " + record.partition() + " " + record.offset() + " " + record.timestamp());
+    }
+
+    /** Differs from the id of the event itself, which can then still arrive once the cause is mended. */
+    static UUID ofUnreadable(UUID event) {
+        return named("unreadable", event.toString());
+    }
+
+    private static UUID named(String kind, String name) {
+        return UUID.nameUUIDFromBytes((kind + " " + name).getBytes(UTF_8));
+    }
+
+    /** {@link UUID#fromString} also accepts texts such as {@code 1-2-3-4-5}. */
+    private static boolean isUuid(String text) {
+        boolean fits = text.length() == 36;
+        for (int i = 0; fits && i < text.length(); i++) {
+            char c = text.charAt(i);
+            fits = (i == 8 || i == 13 || i == 18 || i == 23) ? c == '-' : (c < 128 && Character.digit(c, 16) >= 0);
+        }
+        return fits;
+    }
+}
