@@ -70,8 +70,9 @@ public final class InboundTable {
         this.advanceSql = BATCH_SETTINGS + """
                 UPDATE %s p SET next_offset = n.next_offset, leader_epoch = n.epoch, turn = n.turn,
                        updated_at = pg_catalog.clock_timestamp()
-                  FROM unnest(?::text[], ?::int[], ?::bigint[], ?::int[], ?::bigint[]) n (topic, partition, next_offset, epoch, turn)
-                 WHERE %s AND p.turn = n.turn - 1 AND p.refusal IS NULL
+                  FROM unnest(?::text[], ?::int[], ?::text[], ?::bigint[], ?::int[], ?::bigint[])
+                       n (topic, partition, topic_id, next_offset, epoch, turn)
+                 WHERE %s AND p.topic_id = n.topic_id AND p.turn = n.turn - 1 AND p.refusal IS NULL
                 RETURNING p.partition""".formatted(positions, SAME_PARTITION);
         this.holdersSql = "SELECT id, headers::text FROM " + outbox + " WHERE id = ANY (?::text[]::uuid[])";
         // The order of the rows in the WAL is the order of their keys' events.
@@ -143,11 +144,12 @@ public final class InboundTable {
         Sql.run(
                 connection,
                 """
-                UPDATE %s p SET %s = ? FROM unnest(?::text[], ?::int[], ?::bigint[]) n (topic, partition, turn)
-                 WHERE %s AND p.turn = n.turn""".formatted(positions, column, SAME_PARTITION),
+                UPDATE %s p SET %s = ? FROM unnest(?::text[], ?::int[], ?::text[], ?::bigint[]) n (topic, partition, topic_id, turn)
+                 WHERE %s AND p.topic_id = n.topic_id AND p.turn = n.turn""".formatted(positions, column, SAME_PARTITION),
                 value,
                 Sql.array(connection, "text", rows, Position::topic),
                 Sql.array(connection, "int4", rows, Position::partition),
+                Sql.array(connection, "text", rows, Position::topicId),
                 Sql.array(connection, "int8", rows, Position::turn));
     }
 
@@ -174,6 +176,7 @@ public final class InboundTable {
                 row -> row.getInt(1),
                 Sql.array(connection, "text", advanced, Position::topic),
                 Sql.array(connection, "int4", advanced, Position::partition),
+                Sql.array(connection, "text", advanced, Position::topicId),
                 Sql.array(connection, "int8", advanced, Position::nextOffset),
                 Sql.array(connection, "int4", advanced, Position::leaderEpoch),
                 Sql.array(connection, "int8", advanced, Position::turn));

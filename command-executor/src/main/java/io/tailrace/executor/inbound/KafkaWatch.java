@@ -5,7 +5,7 @@ import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
-import io.tailrace.broker.offsets.RouterSupport;
+import io.tailrace.broker.offsets.RouterGroup;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -134,7 +134,7 @@ final class KafkaWatch implements AutoCloseable {
                 return Optional.of("subscription %s has from: latest and has never run, so it would skip these events; start an executor with its handlers"
                         .formatted(unstarted.get(0)));
             }
-            return ROUTERGATE;
+            return RouterGroup.obstacleToReceiving(admin, config.namespace());
         } catch (KafkaException e) {
             return Optional.of("the state of the routers and subscriptions is unknown. " + explain(e));
         }

@@ -146,7 +146,7 @@ final class ReceiverSession implements AutoCloseable {
 
     private boolean wasMoved(Position earlier) {
         Position now = positions.get(TopicGates.partitionOf(earlier));
-        return now == null || now.turn() != earlier.turn() || now.nextOffset() != earlier.nextOffset();
+        return now == null || now.turn() != earlier.turn() || now.nextOffset() != earlier.nextOffset() || !now.topicId().equals(earlier.topicId());
     }
 
     private void receive() throws SQLException {

@@ -8,8 +8,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.sun.net.httpserver.HttpServer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.topic.PipelineTopics;
 import io.tailrace.broker.topic.TopicProvisioner;
@@ -31,6 +33,7 @@ import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -47,6 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,6 +125,49 @@ class EmbeddingTest {
             }
         }
         assertThat(logged.list).extracting(ILoggingEvent::getFormattedMessage).isEmpty();
+    }
+
+    @Test
+    @Tag("ci")
+    void postsAnotherServicesEventsToAWebhookWithoutAnyHandler(Stack stack, @TempDir Path state) throws Exception {
+        List<String> posted = new CopyOnWriteArrayList<>();
+        HttpServer crm = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        crm.createContext("/", request -> {
+            posted.add(request.getRequestHeaders().getFirst("ce-source") + " "
+                    + new String(request.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+            request.sendResponseHeaders(204, -1);
+            request.close();
+        });
+        crm.start();
+        String orders = stack.namespace() + ".orders";
+        Properties properties = properties(stack, state);
+        properties.putAll(Map.of(
+                "inbound.shop.topics", orders,
+                "subscriptions.crm.events[0]", "sales.*",
+                "subscriptions.crm.webhook.url", "http://127.0.0.1:" + crm.getAddress().getPort(),
+                "subscriptions.crm.webhook.allow-private", "true"));
+        Tailrace.Builder builder = Tailrace.builder(properties).parts(PartType.values()).migrate();
+        try (Tailrace tailrace = builder.start();
+                var shop = KafkaClients.producer(ClientSettings.producer(builder.config().kafka()))) {
+            await().atMost(Duration.ofMinutes(2))
+                    .untilAsserted(() -> assertThat(tailrace.health().get("executor"))
+                            .matches(Health::isReady)
+                            .matches(health -> health.detail().contains(orders + " waits: the topic does not exist")));
+
+            stack.createTopic("orders", 1);
+            for (int number : List.of(1, 2, 1, 3)) {
+                String event = """
+                        {"specversion": "1.0", "id": "%d", "source": "/shop", "type": "sales.placed", "data": %<d}""".formatted(number);
+                var record = new ProducerRecord<>(orders, new byte[] {'k'}, event.getBytes(StandardCharsets.UTF_8));
+                record.headers().add("content-type", "application/cloudevents+json".getBytes(StandardCharsets.UTF_8));
+                shop.send(record).get();
+            }
+
+            await().atMost(Duration.ofMinutes(2)).until(() -> posted.contains("/shop 3"));
+            assertThat(posted).containsExactly("/shop 1", "/shop 2", "/shop 3");
+        } finally {
+            crm.stop(0);
+        }
     }
 
     @TailraceCommand("remind")

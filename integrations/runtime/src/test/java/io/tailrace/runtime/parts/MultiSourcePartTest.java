@@ -16,6 +16,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.runtime.config.ConfigFile;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +89,13 @@ class MultiSourcePartTest {
             await().until(() -> parts.health().isReady());
             assertThat(failing.created).as("a waiting part is not restarted").hasSize(created);
         }
+    }
+
+    @Test
+    void showsWhatAReadySourceReports() {
+        Health combined = MultiSourcePart.combineHealth(
+                Map.of("shop", Health.ready(), "billing", new Health(State.READY, "inbound shop: topic orders waits")));
+        assertThat(combined).isEqualTo(new Health(State.READY, "source billing is ready inbound shop: topic orders waits"));
     }
 
     /** A replacement is created from the startup configuration. */

@@ -1,0 +1,261 @@
+package io.tailrace.executor.inbound;
+
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.contract.Sha256;
+import io.tailrace.contract.config.InboundConfig;
+import io.tailrace.contract.config.InboundConfig.Encoding;
+import io.tailrace.contract.format.Decoded;
+import io.tailrace.contract.format.RegistryUnavailableException;
+import io.tailrace.contract.header.Received;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Origin;
+import io.tailrace.executor.claim.ReceivedRow;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class InboundDecoderTest {
+
+    private static final String ID = "0191b3c4-5d6e-7f80-9a1b-2c3d4e5f6a7b";
+    private static final String TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+    private static final String EXACT = "{\"total\": 19.990000000000000000001, \"n\": 1e400}";
+
+    private final InboundDecoder decoder = decoder("{ce_type}", false, Encoding.PLAIN);
+
+    /** Stands for a registry that knows the schema of values which begin with a zero. */
+    static InboundDecoder decoder(String eventName, boolean trustRoles, Encoding encoding) {
+        InboundConfig inbound = new InboundConfig("shop", List.of("orders"), eventName, trustRoles, encoding);
+        return new InboundDecoder(inbound, "billing/billing", (framed, isTrusted) -> {
+            if (framed.utf8().equals("down")) {
+                throw new RegistryUnavailableException("down");
+            }
+            return framed.utf8().startsWith("\0")
+                    ? Decoded.of(Bytes.utf8("{\"trusted\":" + isTrusted + "}"))
+                    : Decoded.unreadable("no frame");
+        });
+    }
+
+    /** @param headers each as {@code name=value} */
+    static ConsumerRecord<byte[], byte[]> record(byte @Nullable [] key, byte @Nullable [] value, String... headers) {
+        ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>(
+                "orders", 3, 17, 1000, TimestampType.CREATE_TIME, 0, 0, key, value, new RecordHeaders(), Optional.empty());
+        return with(record, headers);
+    }
+
+    private static ConsumerRecord<byte[], byte[]> with(ConsumerRecord<byte[], byte[]> record, String... headers) {
+        for (String header : headers) {
+            record.headers().add(header.split("=", 2)[0], utf8(header.split("=", 2)[1]));
+        }
+        return record;
+    }
+
+    private static ConsumerRecord<byte[], byte[]> binary(byte @Nullable [] value, String... more) {
+        return with(
+                record(utf8("k"), value, "ce_specversion=1.0", "ce_id=" + ID, "ce_source=/shop", "ce_type=sales.placed"),
+                more);
+    }
+
+    private static ConsumerRecord<byte[], byte[]> structured(String members) {
+        String event = "{\"specversion\":\"1.0\", \"id\":\"A-1\", \"source\":\"/shop\", \"type\":\"sales.placed\"" + members + " }";
+        return record(utf8("k"), utf8(event), "content-type=Application/CloudEvents+JSON; charset=UTF-8");
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private ReceivedRow row(ConsumerRecord<byte[], byte[]> record) throws Exception {
+        return decoder.decode(record, "topic-id").orElseThrow();
+    }
+
+    @Test
+    void keepsTheContextOfATailraceEventAndDropsItsDeliveryHeaders() throws Exception {
+        ReceivedRow row = row(binary(
+                utf8(EXACT),
+                "tailrace-seq=1:5",
+                "ce_partitionkey=order-1",
+                "ce_time=2026-01-02T03:04:05.678+01:00",
+                "ce_eventversion=2",
+                "content-type=application/json",
+                "ce_tenantid=acme",
+                "ce_userid=u7",
+                "ce_correlationid=c",
+                "ce_causationid=d",
+                "traceparent=" + TRACE,
+                "channel=old",
+                "channel=web",
+                "Tailrace.Schedule=nightly",
+                "tailrace-replay-id=r"));
+
+        Optional<Instant> time = Optional.of(Instant.parse("2026-01-02T02:04:05.678Z"));
+        assertThat(row)
+                .isEqualTo(new ReceivedRow(
+                        new Received(UUID.fromString(ID), "shop", "orders", 3, 17, "/shop", ID, time, Optional.empty()),
+                        "sales.placed",
+                        2,
+                        "order-1",
+                        Bytes.utf8(EXACT),
+                        true,
+                        "application/json",
+                        Map.of("channel", "web"),
+                        new Origin("acme", "u7", null, "c", "d", TRACE)));
+    }
+
+    @Test
+    void takesTheRecordsKeyUnlessTailraceSentAnEventWithoutOne() throws Exception {
+        assertThat(row(binary(null)).key()).isEqualTo("k");
+        assertThat(row(binary(null, "tailrace-seq=1:5")).key()).isNull();
+        assertThat(row(binary(null, "ce_partitionkey=" + "😀".repeat(512))).key()).hasSize(1024);
+        assertThat(row(binary(null, "ce_partitionkey=" + "x".repeat(513))).key()).isEqualTo(Sha256.hex("x".repeat(513)));
+        assertThat(row(record(new byte[] {0, 0, 0, 1}, null, "ce_type=a.b")).key())
+                .isEqualTo(Sha256.hex("\0\0\0\1"));
+    }
+
+    @Test
+    void believesRolesOnlyWhereConfigured() throws Exception {
+        InboundDecoder trusting = decoder("{ce_type}", true, Encoding.PLAIN);
+        for (var record : List.of(
+                binary(null, "CE_UserRoles=admin", "more-user-roles=root"),
+                with(structured(",\"userroles\":\"admin\""), "more-user-roles=root"))) {
+            assertThat(row(record).origin().userRoles()).isNull();
+            assertThat(row(record).custom()).isEmpty();
+            ReceivedRow trusted = trusting.decode(record, "id").orElseThrow();
+            assertThat(trusted.origin().userRoles()).isEqualTo("admin");
+            assertThat(trusted.custom()).containsOnlyKeys("more-user-roles");
+        }
+    }
+
+    @Test
+    void readsAStructuredEventWithoutChangingItsData() throws Exception {
+        ReceivedRow row = row(structured(", \"data\" : " + EXACT + " ,\"subject\":\"s\",\"eventversion\":3,\"tenantid\":null,"
+                + "\"traceparent\":\"" + TRACE + "\",\"time\":\"yesterday\",\"partitionkey\":\"p\""));
+
+        assertThat(row.payload()).isEqualTo(Bytes.utf8(EXACT));
+        assertThat(row.isJson()).isTrue();
+        assertThat(row.contentType()).isNull();
+        assertThat(row.version()).isEqualTo(3);
+        assertThat(row.key()).isEqualTo("p");
+        assertThat(row.origin()).isEqualTo(new Origin(null, null, null, null, null, TRACE));
+        assertThat(row.custom()).containsEntry("ce_subject", "s");
+        assertThat(row.mark().time()).contains(Instant.ofEpochMilli(1000));
+        assertThat(row.id()).isEqualTo(row(binary(null, "ce_id=A-1")).id());
+    }
+
+    @Test
+    void readsEachFormOfStructuredData() throws Exception {
+        assertThat(row(structured("")).payload()).isNull();
+        assertThat(row(structured(",\"data\":\"<a/>\"")).payload()).isEqualTo(Bytes.utf8("\"<a/>\""));
+        ReceivedRow xml = row(structured(",\"datacontenttype\":\"application/xml\",\"data\":\"<a b=\\\"é\\\"/>\""));
+        assertThat(xml.payload()).isEqualTo(Bytes.utf8("<a b=\"é\"/>"));
+        assertThat(xml.isJson()).isFalse();
+        assertThat(row(structured(",\"data_base64\":\"AP8=\"")).payload()).isEqualTo(Bytes.of(new byte[] {0, -1}));
+    }
+
+    @Test
+    void leavesTheStructuredPayloadOfATailraceEventAlone() throws Exception {
+        ReceivedRow row = row(binary(utf8("{\"id\":\"x\"}"), "tailrace-seq=1:5", "content-type=application/cloudevents+json"));
+        assertThat(row.id()).hasToString(ID);
+        assertThat(row.payload()).isEqualTo(Bytes.utf8("{\"id\":\"x\"}"));
+    }
+
+    /** Inboxes hold these ids, so the expected values must never change. */
+    @Test
+    void derivesStableIds() throws Exception {
+        assertThat(row(binary(null, "ce_id=1-2-3-4-5")).id()).isEqualTo(named("event 5 /shop1-2-3-4-5"));
+        assertThat(row(record(null, null, "ce_type=a.b", "id=7")).id()).isEqualTo(named("event 6 orders7"));
+        UUID ofPosition = named("position topic-id 3 17 1000");
+        assertThat(row(record(null, null, "ce_type=a.b")).id()).isEqualTo(ofPosition);
+        assertThat(row(record(null, null)).id()).isEqualTo(named("unreadable " + ofPosition));
+    }
+
+    private static UUID named(String name) {
+        return UUID.nameUUIDFromBytes(utf8(name));
+    }
+
+    @Test
+    void storesAsBinaryWhatPostgresWouldRefuseAsJson() throws Exception {
+        for (byte[] value : List.of(
+                utf8(""),
+                utf8("{\"a\":"),
+                utf8("{} {}"),
+                utf8("\uFEFF{}"),
+                "{}".getBytes(UTF_16BE),
+                new byte[] {'"', (byte) 0xC0, (byte) 0x80, '"'},
+                utf8("[".repeat(5000) + "]".repeat(5000)))) {
+            ReceivedRow row = row(binary(value, "content-type=application/json"));
+            assertThat(row.isJson()).isFalse();
+            assertThat(row.payload()).isEqualTo(Bytes.of(value));
+        }
+        assertThat(row(binary(utf8("42"), "content-type=text/plain")).isJson()).isFalse();
+    }
+
+    @Test
+    void ignoresOwnAndReceivedEventsButNotCopiedHeaders() throws Exception {
+        String mark = Received.HEADER + "=" + row(binary(null)).mark().text();
+
+        assertThat(decoder.decode(binary(null, "ce_source=billing/billing"), "id")).isEmpty();
+        assertThat(decoder.decode(binary(null, mark), "id")).isEmpty();
+        assertThat(row(binary(null, mark, "ce_id=" + UUID.randomUUID())).custom()).isEmpty();
+    }
+
+    @Test
+    void movesALongCorrelationToAHeader() throws Exception {
+        ReceivedRow row = row(binary(null, "ce_correlationid=" + "c".repeat(65)));
+        assertThat(row.origin().correlationId()).isNull();
+        assertThat(row.custom()).containsEntry("correlation-id", "c".repeat(65));
+    }
+
+    @Test
+    void anUnreadableRecordKeepsItsPositionAndNoneOfItsValues() throws Exception {
+        ConsumerRecord<byte[], byte[]> binaryTenant = binary(null);
+        binaryTenant.headers().add("ce_tenantid", new byte[] {-1});
+        Map<String, ConsumerRecord<byte[], byte[]>> records = Map.ofEntries(
+                Map.entry("lacks a header for inbound.shop.event-name", record(utf8("secret"), utf8("secret"))),
+                Map.entry("no valid event name", binary(null, "ce_type=tailrace.debezium-row")),
+                Map.entry("has no id", binary(null, "ce_id=")),
+                Map.entry("ce_tenantid has more", binary(null, "ce_tenantid=" + "secret".repeat(11))),
+                Map.entry("ce_userid has more", binary(null, "ce_userid=secret\0")),
+                Map.entry("ce_tenantid is not valid UTF-8", binaryTenant),
+                Map.entry("not a whole number", binary(null, "ce_eventversion=secret")),
+                Map.entry("contradicts", binary(null, "ce_type=sales.placed.v2", "ce_eventversion=3")),
+                Map.entry("headers take more", binary(null, "big=" + "secret".repeat(2720))),
+                Map.entry("not a JSON object", structured("secret")),
+                Map.entry("not Base64", structured(",\"data_base64\":\"secret!\"")),
+                Map.entry("both data", structured(",\"data_base64\":\"\",\"data\":1")),
+                Map.entry("only application/cloudevents+json", binary(null, "content-type=application/cloudevents-batch+json")),
+                Map.entry("no frame", binary(utf8("secret"), "tailrace-encoded=application/json")));
+        for (var each : records.entrySet()) {
+            ReceivedRow row = row(each.getValue());
+            String cause = row.mark().cause().orElse("readable");
+            assertThat(cause).contains(each.getKey()).doesNotContain("secret");
+            assertThat(row).isEqualTo(ReceivedRow.unreadable(row.id(), "shop", "orders", 3, 17, cause));
+        }
+    }
+
+    @Test
+    void decodesLabelledValuesAndAllOfARegistryTopic() throws Exception {
+        String[] label = {"tailrace-seq=1:5", "content-type=application/avro", "tailrace-encoded=application/json"};
+        ReceivedRow labelled = row(binary(new byte[1], label));
+        assertThat(labelled.payload()).isEqualTo(Bytes.utf8("{\"trusted\":true}"));
+        assertThat(labelled.contentType()).isEqualTo("application/json");
+        assertThatThrownBy(() -> row(binary(utf8("down"), label))).isInstanceOf(RegistryUnavailableException.class);
+
+        InboundDecoder encoded = decoder("sales.placed", false, Encoding.REGISTRY);
+        ReceivedRow foreign = encoded.decode(binary(new byte[1], "content-type=application/avro"), "id").orElseThrow();
+        assertThat(foreign.payload()).isEqualTo(Bytes.utf8("{\"trusted\":false}"));
+        assertThat(foreign.isJson()).isTrue();
+        assertThat(encoded.decode(binary(null), "id").orElseThrow().payload()).isNull();
+        assertThat(row(binary(new byte[1])).payload()).as("never guessed").isEqualTo(Bytes.of(new byte[1]));
+    }
+}

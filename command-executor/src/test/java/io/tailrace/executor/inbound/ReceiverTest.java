@@ -1,0 +1,262 @@
+package io.tailrace.executor.inbound;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests what the receiver stores, when it waits, and what it refuses. The test acts as sender, router and operator. */
+@RealParts
+class ReceiverTest {
+
+    private static final String OFFSETS = "SELECT next_offset FROM tailrace.inbound_position ORDER BY topic, partition";
+    private static final String UNREADABLE = "SELECT headers FROM tailrace.outbox WHERE event_name = 'tailrace.unreadable'";
+
+    @Test
+    void storesEachCommittedEventOnceAndInOrder(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
+            stack.createTopic("orders", 1);
+            billing.joinAsRouter("orders", true);
+            String shared = "ce_id=" + UUID.randomUUID();
+            stack.execute("ALTER TABLE tailrace.outbox ADD CHECK (tenant_id <> 'banned')");
+            billing.send("orders", 0, 1);
+            billing.send("orders", 0, 1);
+            billing.send("orders", 0, 2, shared);
+            billing.send("orders", 0, 3, shared, "ce_source=/warehouse");
+            billing.send("orders", 0, -1, "ce_source=" + billing.config.ceSource());
+            billing.send("orders", 0, -2, "ce_type=no name");
+            billing.send("orders", 0, -3, "ce_tenantid=banned");
+            var sender = billing.transactionalSender();
+            sender.beginTransaction();
+            sender.send(billing.event("orders", 0, -4)).get();
+            sender.abortTransaction();
+            sender.beginTransaction();
+            sender.send(billing.event("orders", 0, 4));
+            sender.commitTransaction();
+
+            billing.start();
+
+            billing.awaitStored(1, 2, 3, 4);
+            billing.awaitQuery(OFFSETS, "11");
+            assertThat(billing.query("SELECT leader_epoch FROM tailrace.inbound_position")).containsExactly("0");
+            assertThat(billing.query("SELECT count(DISTINCT id) FROM tailrace.outbox")).containsExactly("6");
+            assertThat(billing.query(UNREADABLE)).hasSize(2).anyMatch(mark -> mark.contains("23514"));
+            billing.awaitCount("repeated", 1);
+            billing.awaitCount("ignored", 1);
+
+            stack.execute("UPDATE tailrace.inbound_position SET next_offset = 0, leader_epoch = NULL, turn = turn + 1");
+            billing.awaitCount("repeated", 8);
+            billing.awaitCount("stored", 4);
+            billing.awaitCount("unreadable", 2);
+            assertThat(billing.query("SELECT count(*) FROM tailrace.outbox")).containsExactly("6");
+        }
+    }
+
+    @Test
+    void aBatchThatASeekOvertakesIsNotStored(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders");
+                Connection operator = stack.connect();
+                Statement seek = operator.createStatement()) {
+            stack.createTopic("orders", 1);
+            billing.joinAsRouter("orders", true);
+            billing.send("orders", 0, 1);
+            billing.start();
+            billing.awaitStored(1);
+
+            operator.setAutoCommit(false);
+            seek.execute("UPDATE tailrace.inbound_position SET next_offset = 2, turn = turn + 1");
+            billing.send("orders", 0, 2);
+            awaitBlockedReceiver(billing);
+            operator.commit();
+            billing.send("orders", 0, 3);
+
+            billing.awaitStored(1, 3);
+        }
+    }
+
+    @Test
+    void anotherReceiverGoesOnAfterOneIsLostWithinABatch(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders");
+                Connection blocker = stack.connect();
+                Statement lock = blocker.createStatement()) {
+            stack.createTopic("orders", 1);
+            billing.joinAsRouter("orders", true);
+            billing.send("orders", 0, 1);
+            Receiver first = billing.start(new SimpleMeterRegistry());
+            billing.awaitStored(1);
+            billing.start();
+
+            blocker.setAutoCommit(false);
+            lock.execute("LOCK TABLE tailrace.outbox IN SHARE MODE");
+            billing.send("orders", 0, 2);
+            awaitBlockedReceiver(billing);
+            billing.awaitCount("stored", 0);
+            first.close();
+            billing.query("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity"
+                    + " WHERE datname = current_database() AND wait_event_type = 'Lock'");
+            assertThat(billing.query(OFFSETS)).containsExactly("1");
+            blocker.rollback();
+
+            billing.awaitStored(1, 2);
+            billing.awaitCount("stored", 1);
+        }
+    }
+
+    private static void awaitBlockedReceiver(ReceiverFixture billing) {
+        billing.awaitQuery(
+                "SELECT application_name FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'",
+                "tailrace receiver");
+    }
+
+    @Test
+    @Tag("ci")
+    void waitsForTableTopicSubscriptionAndRouters(Stack stack) throws Exception {
+        Map<String, ?> late = Map.of("subscriptions", Map.of("crm", Map.of("events", List.of("sales.*"), "from", "latest")));
+        try (ReceiverFixture billing = new ReceiverFixture(stack, late, "orders");
+                Admin admin = stack.admin()) {
+            stack.createTopic("operations", 1);
+            stack.execute("ALTER TABLE tailrace.inbound_position RENAME TO absent");
+            Receiver receiver = billing.start();
+            billing.await(() -> assertThat(receiver.detail()).contains("tailrace db migrate"));
+
+            stack.execute("ALTER TABLE tailrace.absent RENAME TO inbound_position");
+            billing.await(() -> assertThat(receiver.detail()).contains("does not exist"));
+
+            stack.createTopic("orders", 1);
+            billing.send("orders", 0, 1);
+            billing.awaitWaiting(receiver, "subscription crm");
+
+            var old = billing.joinAsRouter("orders", false);
+            String redelivery = billing.config.topicNames().redelivery("crm");
+            stack.createTopic(redelivery.substring(stack.namespace().length() + 1), 1);
+            admin.alterConsumerGroupOffsets(
+                            billing.config.namespace().executorGroup("crm", billing.config.source().name()),
+                            Map.of(new TopicPartition(redelivery, 0), new OffsetAndMetadata(0)))
+                    .all()
+                    .get();
+            billing.awaitWaiting(receiver, "is too old");
+            billing.awaitStored();
+            assertThat(billing.meters.get("tailrace.inbound.lag").gauge().value()).isOne();
+
+            old.close();
+            billing.joinAsRouter("orders", true);
+            billing.awaitStored(1);
+            billing.awaitQuery("SELECT count(waiting) FROM tailrace.inbound_position", "0");
+            billing.await(() -> assertThat(receiver.detail()).isEmpty());
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void anOutageOfTheRegistryOrAMissingRightStopsOnlyWhatNeedsThem(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders", "private");
+                Admin admin = stack.admin()) {
+            stack.createTopic("orders", 2);
+            stack.createTopic("private", 1);
+            billing.joinAsRouter("orders", true);
+            billing.send("private", 0, 5);
+            ResourcePattern topic = new ResourcePattern(ResourceType.TOPIC, billing.topic("private"), PatternType.LITERAL);
+            AclBinding describeOnly = new AclBinding(
+                    topic, new AccessControlEntry("User:*", "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW));
+            admin.createAcls(List.of(describeOnly)).all().get();
+            billing.await(() -> assertThat(admin.describeAcls(describeOnly.toFilter()).values().get()).hasSize(1));
+            try {
+                billing.registryIsDown = true;
+                billing.send("orders", 0, 1);
+                billing.send("orders", 0, 3, "tailrace-encoded=application/json");
+                billing.send("orders", 0, 4);
+                Receiver receiver = billing.start();
+                billing.awaitWaiting(receiver, "the registry is down");
+                billing.awaitWaiting(receiver, "--operation Read");
+                billing.send("orders", 1, 2);
+                billing.awaitStored(1, 2);
+
+                billing.registryIsDown = false;
+                billing.awaitStored(1, 2, 3, 4);
+            } finally {
+                admin.deleteAcls(List.of(describeOnly.toFilter())).all().get();
+            }
+            billing.awaitStored(1, 2, 3, 4, 5);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void refusesExpiredAndRecreatedTopicsUntilASeek(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "expiring", "recreated", "sound");
+                Admin admin = stack.admin()) {
+            stack.createTopic("expiring", 2);
+            stack.createTopic("recreated", 1);
+            stack.createTopic("sound", 1);
+            billing.joinAsRouter("sound", true);
+            Receiver first = billing.start();
+            billing.awaitQuery(OFFSETS, "0", "0", "0", "0");
+            first.close();
+
+            billing.send("expiring", 0, -1);
+            billing.send("expiring", 0, 2);
+            admin.deleteRecords(Map.of(new TopicPartition(billing.topic("expiring"), 0), RecordsToDelete.beforeOffset(1)))
+                    .all()
+                    .get();
+            admin.deleteTopics(List.of(billing.topic("recreated"))).all().get();
+            billing.await(() -> assertThat(stack.topics()).doesNotContain(billing.topic("recreated")));
+            stack.createTopic("recreated", 1);
+            billing.send("recreated", 0, -2);
+            Receiver receiver = billing.start();
+            billing.await(() -> assertThat(receiver.detail()).contains("(expired)", "(recreated)"));
+            billing.send("expiring", 1, 3);
+            billing.send("sound", 0, 1);
+            billing.awaitStored(1);
+
+            stack.execute("UPDATE tailrace.inbound_position SET refusal = NULL, next_offset = 1, turn = turn + 1"
+                    + " WHERE topic LIKE '%expiring'");
+            billing.awaitStored(1, 2);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void anAddedPartitionWaitsForTheOlderOnesAlsoAfterARestart(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders");
+                Admin admin = stack.admin()) {
+            stack.createTopic("orders", 1);
+            stack.createTopic("raw", 1);
+            billing.joinAsRouter("raw", true);
+            Receiver first = billing.start();
+            billing.awaitQuery(OFFSETS, "0");
+            admin.createPartitions(Map.of(billing.topic("orders"), NewPartitions.increaseTo(2))).all().get();
+            billing.awaitQuery(OFFSETS, "0", "0");
+            first.close();
+
+            var sender = billing.transactionalSender();
+            sender.beginTransaction();
+            sender.send(billing.event("orders", 0, 1)).get();
+            billing.send("orders", 1, 2);
+            billing.awaitWaiting(billing.start(), "an added partition");
+            sender.commitTransaction();
+
+            billing.awaitStored(1, 2);
+            billing.awaitQuery("SELECT count(*) FROM tailrace.inbound_position WHERE added", "0");
+        }
+    }
+}
