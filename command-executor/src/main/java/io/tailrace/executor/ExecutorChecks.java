@@ -4,6 +4,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.inbound.Receiver;
 import io.tailrace.executor.payload.RoundTrip;
 import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
@@ -26,6 +27,7 @@ public final class ExecutorChecks {
                 .forEach((name, webhook) ->
                         checks.add(() -> WebhookHandler.ofSubscription(name, webhook, handlers, clock)));
         checks.add(() -> requireConfigured(DeclaredSettings.apply(config, handlers), handlers));
+        checks.add(() -> Receiver.requireRegistry(config));
         return checks;
     }
 

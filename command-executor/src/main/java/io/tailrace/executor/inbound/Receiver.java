@@ -20,7 +20,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -73,22 +72,26 @@ public final class Receiver implements AutoCloseable {
      * @throws StartRefused if encoded topics could not be decoded
      */
     public static Optional<Receiver> of(TailraceConfig config, MeterRegistry registry, Clock clock) {
-        List<InboundConfig> inbounds = InboundConfig.of(config);
-        return inbounds.isEmpty()
+        requireRegistry(config);
+        return InboundConfig.of(config).isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Receiver(config, encodedValues(config, inbounds, clock), registry));
+                : Optional.of(new Receiver(config, encodedValues(config, clock), registry));
     }
 
-    private static EncodedValues encodedValues(TailraceConfig config, List<InboundConfig> inbounds, Clock clock) {
-        Optional<RegistrySettings> settings = ContractsConfig.of(config).registry();
-        if (settings.isPresent()) {
-            return Formats.require("contracts.registry").registry(settings.get(), new TopicSchemaStore(config), clock)::decode;
-        }
-        for (InboundConfig inbound : inbounds) {
-            if (inbound.encoding() == InboundConfig.Encoding.REGISTRY) {
+    /** @throws StartRefused if an inbound is encoded, and no registry is named */
+    public static void requireRegistry(TailraceConfig config) {
+        for (InboundConfig inbound : InboundConfig.of(config)) {
+            if (inbound.encoding() == InboundConfig.Encoding.REGISTRY && ContractsConfig.of(config).registry().isEmpty()) {
                 throw new StartRefused("inbound.%s.encoding is registry, but no registry is named; set contracts.registry.url"
                         .formatted(inbound.name()));
             }
+        }
+    }
+
+    private static EncodedValues encodedValues(TailraceConfig config, Clock clock) {
+        Optional<RegistrySettings> settings = ContractsConfig.of(config).registry();
+        if (settings.isPresent()) {
+            return Formats.require("contracts.registry").registry(settings.get(), new TopicSchemaStore(config), clock)::decode;
         }
         // Stored as they are, such values could never be replayed as JSON.
         return (framed, isTrusted) -> {
@@ -165,9 +168,10 @@ public final class Receiver implements AutoCloseable {
         ReceiverSession ended = session;
         connection = null;
         session = null;
-        try (locked;
-                ended) {
-            LOG.trace("The receiver's session ends");
+        try (locked) {
+            if (ended != null) {
+                ended.close();
+            }
         } catch (SQLException | RuntimeException e) {
             LOG.debug("The receiver's session did not close cleanly", e);
         }

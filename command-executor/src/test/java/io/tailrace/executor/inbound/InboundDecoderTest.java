@@ -14,6 +14,11 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.claim.ReceivedRow;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.ExecutorChecks;
+import io.tailrace.executor.handler.Handlers;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -241,6 +246,17 @@ class InboundDecoderTest {
             assertThat(cause).contains(each.getKey()).doesNotContain("secret");
             assertThat(row).isEqualTo(ReceivedRow.unreadable(row.id(), "shop", "orders", 3, 17, cause));
         }
+    }
+
+    @Test
+    void anEncodedInboundNeedsARegistry() {
+        TailraceConfig config = ConfigReader.readOrThrow(Map.of(
+                "namespace", "billing",
+                "source", Map.of("database", "billing", "user", "billing"),
+                "kafka", Map.of("bootstrap-servers", "localhost:9092"),
+                "inbound", Map.of("shop", Map.of("topics", "orders", "encoding", "registry"))));
+        assertThatThrownBy(() -> ExecutorChecks.of(config, Handlers.none(), Clock.systemUTC()).forEach(Runnable::run))
+                .hasMessageContaining("set contracts.registry.url");
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.testkit.MetricsReference;
+import io.tailrace.testkit.ReleasedSurface;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +17,7 @@ class InboundMetricsTest {
     @Test
     void theReferenceListsEveryMetric() throws Exception {
         MetricsReference.assertListed("Receiver", registry);
+        ReleasedSurface.of("metrics", "tailrace_inbound_[a-z_]+").assertCompatible(MetricsReference.withLabels(registry));
     }
 
     @Test

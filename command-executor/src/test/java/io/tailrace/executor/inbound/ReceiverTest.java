@@ -9,7 +9,9 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -32,6 +34,11 @@ class ReceiverTest {
     private static final String OFFSETS = "SELECT next_offset FROM tailrace.inbound_position ORDER BY topic, partition";
     private static final String UNREADABLE = "SELECT headers FROM tailrace.outbox WHERE event_name = 'tailrace.unreadable'";
 
+    private static final String SEEK_BACK = "UPDATE tailrace.inbound_position"
+            + " SET next_offset = next_offset / 2, leader_epoch = NULL, turn = turn + 1 RETURNING turn";
+    private static final String LOSE_SESSION = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+            + " WHERE datname = current_database() AND application_name = 'tailrace receiver'";
+
     @Test
     void storesEachCommittedEventOnceAndInOrder(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
@@ -50,6 +57,7 @@ class ReceiverTest {
             sender.beginTransaction();
             sender.send(billing.event("orders", 0, -4)).get();
             sender.abortTransaction();
+            sender = billing.transactionalSender();
             sender.beginTransaction();
             sender.send(billing.event("orders", 0, 4));
             sender.commitTransaction();
@@ -57,6 +65,7 @@ class ReceiverTest {
             billing.start();
 
             billing.awaitStored(1, 2, 3, 4);
+            // The position is past both markers.
             billing.awaitQuery(OFFSETS, "11");
             assertThat(billing.query("SELECT leader_epoch FROM tailrace.inbound_position")).containsExactly("0");
             assertThat(billing.query("SELECT count(DISTINCT id) FROM tailrace.outbox")).containsExactly("6");
@@ -197,6 +206,57 @@ class ReceiverTest {
                 admin.deleteAcls(List.of(describeOnly.toFilter())).all().get();
             }
             billing.awaitStored(1, 2, 3, 4, 5);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void leavesABacklogInKafkaWhileTheSlotLags(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
+            stack.createTopic("orders", 1);
+            billing.joinAsRouter("orders", true);
+            billing.send("orders", 0, 1);
+            String slot = "'" + billing.config.slot() + "'";
+            billing.query("SELECT pg_create_logical_replication_slot(" + slot + ", 'pgoutput')"
+                    + " WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = " + slot + ")");
+            String lags = "SELECT pg_current_wal_lsn() - confirmed_flush_lsn > 256 * 1024 * 1024"
+                    + " FROM pg_replication_slots WHERE slot_name = " + slot;
+            while (billing.query(lags).contains("f")) {
+                billing.query("SELECT pg_logical_emit_message(false, 'filler', ''), pg_switch_wal()");
+            }
+
+            billing.awaitWaiting(billing.start(), "far behind");
+            billing.awaitStored();
+
+            billing.query("SELECT pg_replication_slot_advance(" + slot + ", pg_current_wal_lsn())");
+            billing.awaitStored(1);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void randomRepeatsSeeksAndLostSessionsChangeNothing(Stack stack) throws Exception {
+        long seed = Long.getLong("tailrace.test.seed", new Random().nextLong());
+        Random random = new Random(seed);
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
+            stack.createTopic("orders", 1);
+            billing.joinAsRouter("orders", true);
+            billing.start();
+            billing.start(new SimpleMeterRegistry());
+            int sent = 0;
+            for (int round = 0; round < 6; round++) {
+                int fault = random.nextInt(50);
+                for (int step = 0; step < 50; step++) {
+                    billing.send("orders", 0, sent > 0 && random.nextInt(5) == 0 ? 1 + random.nextInt(sent) : ++sent);
+                    if (step == fault) {
+                        billing.query(random.nextBoolean() ? SEEK_BACK : LOSE_SESSION);
+                    }
+                }
+                billing.awaitQuery("SELECT max(payload::text::int) FROM tailrace.outbox", Integer.toString(sent));
+            }
+            billing.awaitStored(IntStream.rangeClosed(1, sent).boxed().toArray(Integer[]::new));
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError("failed with -Dtailrace.test.seed=" + seed, e);
         }
     }
 
