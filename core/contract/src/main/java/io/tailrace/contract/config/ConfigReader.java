@@ -103,6 +103,7 @@ public final class ConfigReader {
         Value<ExecutorConfig> executor = readExecutor(executorSection, retry, handlers);
         InboundReader.check(root.section("inbound"), namespace, sources, router, subscriptionSections.keySet());
         List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
+        Value<ContractsConfig> contracts = ContractsReader.read(root.section("contracts"));
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
         Value<VerifyConfig> verify = readVerify(root.section("verify"));
@@ -125,7 +126,7 @@ public final class ConfigReader {
                 verify.get(),
                 schedules.stream().map(Value::get).toList(),
                 List.copyOf(handlers.get().limits().values()),
-                stated.apply(handlers.get())));
+                stated.apply(handlers.get()).with(contracts.get())));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {
