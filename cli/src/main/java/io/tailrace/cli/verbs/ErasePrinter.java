@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Prints the result of {@code erase}. Topics with the same bound share a line. */
-record ErasePrinter(ResultPrinter output) {
+record ErasePrinter(ResultPrinter output, boolean receivesEvents) {
 
     void print(ErasureReport report) {
         if (output.isJson()) {
@@ -53,6 +53,9 @@ record ErasePrinter(ResultPrinter output) {
         report.ignoredUntil()
                 .ifPresent(until -> line("Subscriptions ignore the events until %s, when the inbox forgets them."
                         .formatted(date(until))));
+        if (receivesEvents) {
+            line("Erase in the sending services too. Their events that are still unread will arrive here.");
+        }
         line(ProgramName.inMessage(
                 "The verb trace still shows the copies. Your own tables, backups, the WAL and logs are not erased."));
     }

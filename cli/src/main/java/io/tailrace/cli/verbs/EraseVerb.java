@@ -5,6 +5,7 @@ import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.Durations;
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.erase.Eraser;
@@ -86,7 +87,7 @@ public final class EraseVerb extends Verb.WithOutput {
             report = eraser.run();
             log.complete(report.outcome().text() + ": " + report.counts().text());
         }
-        new ErasePrinter(output).print(report);
+        new ErasePrinter(output, InboundConfig.isConfigured(all)).print(report);
         return report.outcome() == ErasureReport.Outcome.INCOMPLETE ? ExitCodes.FAILED : ExitCodes.OK;
     }
 

@@ -23,13 +23,14 @@ import picocli.CommandLine.Parameters;
 /** The {@code subscriptions} verbs, which pause, resume, rerun and remove event subscriptions. */
 @Command(
         name = "subscriptions",
-        description = "Pause, resume, rerun and forget subscriptions.",
+        description = "Pause, resume, rerun and forget subscriptions, and seek in received topics.",
         subcommands = {
             SubscriptionsVerbs.ForgetVerb.class,
             PauseVerbs.ListPausedEvents.class,
             PauseVerbs.PauseEvents.class,
             SubscriptionsVerbs.RerunVerb.class,
-            PauseVerbs.ResumeEvents.class
+            PauseVerbs.ResumeEvents.class,
+            SeekVerb.class
         })
 @SuppressWarnings("NullAway.Init") // by picocli
 public final class SubscriptionsVerbs extends Verb.Group {

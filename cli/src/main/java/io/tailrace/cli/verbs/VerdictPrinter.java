@@ -5,8 +5,10 @@ import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.TextWidth;
 import io.tailrace.contract.SafeText;
+import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.status.Concern;
 import io.tailrace.operations.status.FlowReport.Stage;
+import io.tailrace.operations.status.InboundConcerns;
 import io.tailrace.operations.status.StatusVerdict;
 import io.tailrace.operations.status.Throughput;
 import java.time.Duration;
@@ -31,6 +33,11 @@ record VerdictPrinter(ResultPrinter output) {
         }
         output.out().printf("%nIs it keeping up? %s.%n", verdict.keepingUp());
         printStages(verdict.flow().stages());
+        for (InboundTopic topic : verdict.inbound()) {
+            output.printWrapped(
+                    "  ",
+                    "Inbound %s, topic %s: %s. %s".formatted(topic.inbound(), topic.topic(), topic.condition().state(), InboundConcerns.lagText(topic)));
+        }
     }
 
     private void printExplanation(Concern concern) {
@@ -76,7 +83,18 @@ record VerdictPrinter(ResultPrinter output) {
                         "parts",
                         verdict.flow().stages().stream()
                                 .map(VerdictPrinter::json)
-                                .toList());
+                                .toList())
+                .with("inbound", verdict.inbound().stream().map(VerdictPrinter::json).toList());
+    }
+
+    private static OutputRow json(InboundTopic topic) {
+        return new OutputRow()
+                .with("source", topic.source())
+                .with("name", topic.inbound())
+                .with("topic", topic.topic())
+                .with("state", topic.condition().state())
+                .with("mostRecords", topic.lag().map(InboundTopic.Lag::offsets))
+                .with("delayMs", topic.lag().map(lag -> lag.oldest().toMillis()));
     }
 
     private static OutputRow json(Concern concern) {

@@ -6,8 +6,12 @@ import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.topic.TopicRisks;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.inbound.InboundTopic;
+import io.tailrace.operations.inbound.InboundTopics;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -80,6 +84,11 @@ public final class KafkaWatch implements AutoCloseable {
     /** @param current the same configuration with other subscriptions */
     public KafkaProgress progress(TailraceConfig current) {
         return call(admin -> KafkaProgress.read(current, admin, clock));
+    }
+
+    /** Returns the state and the lag of the topics that a source receives. */
+    public List<InboundTopic> inbound(SourceConfig source, OperatorDatabase database) {
+        return call(admin -> new InboundTopics(config.of(source), database).read(admin, KafkaProgress.MAX_AGE, clock));
     }
 
     /** Returns the {@link TopicRisks} that upkeep has found last. */

@@ -3,6 +3,7 @@ package io.tailrace.operations.reconcile;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
@@ -24,8 +25,8 @@ import java.util.UUID;
 
 /**
  * Sends a subscription's unfinished events to its redelivery topic: first those with a pending or dead inbox row, then
- * those of the outbox that have no inbox row. Each row is written before its event is sent, so that a repeated call or
- * upkeep finds it after a crash. Single use.
+ * those of the outbox and the received ones that have no inbox row. Each row is written before its event is sent, so
+ * that a repeated call or upkeep finds it after a crash. Single use.
  *
  * <p>Resetting the consumer offsets instead would also deliver the events that the database has lost.
  */
@@ -159,8 +160,11 @@ final class InboxReconciler {
                 row -> row.getBoolean(2),
                 Sql.array(connection, "uuid", events, event -> event.row().id()),
                 subscription.name());
+        // A received event exists even if its row was lost. It will arrive again, but after newer events of its key.
         List<Event> selected = events.stream()
-                .filter(event -> isInOutbox.getOrDefault(event.row().id(), false))
+                .filter(event -> isInOutbox.containsKey(event.row().id()))
+                .filter(event -> isInOutbox.getOrDefault(event.row().id(), false)
+                        || Received.of(event.content().headers()).isPresent())
                 .toList();
         unhandled += selected.size();
         notInOutbox += isInOutbox.size() - selected.size();

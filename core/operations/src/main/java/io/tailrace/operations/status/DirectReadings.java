@@ -11,6 +11,7 @@ import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.history.HistoryReader;
+import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.progress.KafkaWatch;
 import io.tailrace.operations.replay.DeadLetterAdmin;
@@ -139,6 +140,15 @@ public final class DirectReadings implements Readings {
     @Override
     public Reading<VerifyRecords.State> verification(SourceConfig source) {
         return fromKafka(new VerifyRecords(config.of(source))::read);
+    }
+
+    @Override
+    public Reading<List<InboundTopic>> inbound(SourceConfig source) {
+        return Reading.attempt(status(source).slot().error().or(report.lags()::error), () -> {
+            try (KafkaWatch watch = new KafkaWatch(config, clock)) {
+                return watch.inbound(source, new OperatorDatabase(source));
+            }
+        });
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.history.History;
+import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.status.StatusCollector.SlotState;
@@ -61,6 +62,11 @@ public interface Readings {
      */
     default Optional<Boolean> hasMoved(String id) {
         return Optional.empty();
+    }
+
+    /** Is asked only for a source that receives another service's events. No stall depends on it. */
+    default Reading<List<InboundTopic>> inbound(SourceConfig source) {
+        return Reading.of(List.of());
     }
 
     /** The errors of further reads that the caller shows beside the verdict. */

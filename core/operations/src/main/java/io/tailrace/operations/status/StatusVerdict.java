@@ -1,10 +1,12 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.history.Incident;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.operations.history.History;
+import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.status.Concern.Kind;
 import io.tailrace.operations.status.Concern.Line;
@@ -31,8 +33,9 @@ import java.util.stream.Stream;
  *
  * @param headline the most important concern, or one of the kind {@code NONE}
  * @param others in descending importance
+ * @param inbound the received topics of the sources for which they could be read
  */
-public record StatusVerdict(Concern headline, List<Concern> others, FlowReport flow) {
+public record StatusVerdict(Concern headline, List<Concern> others, FlowReport flow, List<InboundTopic> inbound) {
 
     private static final int MAX_OF_A_KIND = 5;
 
@@ -47,13 +50,14 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
     static StatusVerdict of(TailraceConfig config, Readings readings, List<PartWait> knownWaits, Instant now) {
         Inquiry inquiry = new Inquiry(config, readings, knownWaits);
         FlowReport flow = inquiry.checkParts();
+        List<InboundTopic> inbound = inquiry.checkInbound();
         inquiry.checkRows(flow, now);
         inquiry.checkLosses();
         inquiry.checkWaits(now);
         List<Concern> all = ranked(inquiry.conclude());
         return all.isEmpty()
-                ? new StatusVerdict(ALL_IS_WELL, all, flow)
-                : new StatusVerdict(all.get(0), all.subList(1, all.size()), flow);
+                ? new StatusVerdict(ALL_IS_WELL, all, flow, inbound)
+                : new StatusVerdict(all.get(0), all.subList(1, all.size()), flow, inbound);
     }
 
     /**
@@ -81,7 +85,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
 
     /** Answers "Is it keeping up?". */
     public String keepingUp() {
-        if (flow.has(FlowReport.State.NOT_RUNNING) || flow.has(FlowReport.State.BEHIND)) {
+        if (flow.has(FlowReport.State.NOT_RUNNING) || flow.has(FlowReport.State.BEHIND) || inbound.stream().anyMatch(InboundConcerns::isLate)) {
             return "No";
         }
         if (flow.has(FlowReport.State.UNKNOWN)) {
@@ -164,6 +168,18 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                     .orElse(figures);
             flow.stages().forEach(stage -> stage.concern().ifPresent(concerns::add));
             return flow;
+        }
+
+        List<InboundTopic> checkInbound() {
+            List<InboundTopic> topics = new ArrayList<>();
+            for (SourceConfig source : config.sources()) {
+                // The read needs both servers.
+                if (!InboundConfig.of(config.of(source)).isEmpty() && !unreadableServers.contains(database(source))) {
+                    take(KAFKA, "The received topics", readings.inbound(source)).ifPresent(topics::addAll);
+                }
+            }
+            topics.forEach(topic -> InboundConcerns.of(topic, config.sources().size() > 1).ifPresent(concerns::add));
+            return List.copyOf(topics);
         }
 
         void checkRows(FlowReport flow, Instant now) {

@@ -102,7 +102,7 @@ final class FoundRows {
                 return row;
             }
         }
-        rows.add(new RowFacts(source, kind));
+        rows.add(new RowFacts(id, source, kind));
         return rows.get(rows.size() - 1);
     }
 

@@ -1,7 +1,9 @@
 package io.tailrace.operations.trace;
 
+import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Collects what tables and topics store about one traced event or command, and masks secrets. Not thread-safe. */
@@ -57,6 +60,8 @@ final class RowFacts {
         }
     }
 
+    private final String id;
+
     final String source;
 
     /** {@code events} or {@code commands}. */
@@ -73,7 +78,8 @@ final class RowFacts {
     /** Whether a payload may have been left unread, to save memory. */
     boolean isBrief;
 
-    RowFacts(String source, String kind) {
+    RowFacts(String id, String source, String kind) {
+        this.id = id;
         this.source = source;
         this.kind = kind;
         channels.put(kind, new Channel());
@@ -86,6 +92,15 @@ final class RowFacts {
     Optional<String> header(HeaderName name) {
         return copies.stream()
                 .flatMap(copy -> copy.headers().text(name).stream())
+                .findFirst();
+    }
+
+    /** Present if the row is an event of another service. */
+    Optional<Received> received() {
+        return copies.stream()
+                .filter(any -> kind.equals(Topics.EVENTS))
+                .flatMap(copy -> copy.headers().text(Received.HEADER).stream())
+                .flatMap(mark -> Received.read(id, mark).stream())
                 .findFirst();
     }
 
@@ -129,7 +144,7 @@ final class RowFacts {
             deliveries.add(new RowTrace.Delivery(
                     name,
                     withPayload ? progress : progress.withShortError(),
-                    steps,
+ name.equals(kind) ? withOrigin(steps) : steps,
                     facts.queue,
                     facts.letterId,
                     cause));
@@ -137,6 +152,19 @@ final class RowFacts {
         Optional<String> payload = withPayload ? Optional.of(payload(paths)) : Optional.empty();
         String name = header(HeaderName.CE_TYPE).orElse("");
         return new RowTrace.Row(source, name, header(HeaderName.CE_PARTITIONKEY), headers, payload, deliveries);
+    }
+
+    /** Receiving is the insert of the row, so it has the time of the first step. */
+    private List<Step> withOrigin(List<Step> steps) {
+        Stream<Step> origin = received().stream()
+                .flatMap(mark -> steps.stream().limit(1).map(first -> new Step(first.at(), Step.Kind.OTHER, describe(mark))));
+        return Stream.concat(origin, steps.stream()).toList();
+    }
+
+    private static String describe(Received mark) {
+        boolean hasOtherId = !mark.id().isEmpty() && !mark.id().equalsIgnoreCase(mark.rowId().toString());
+        return SafeText.singleLine("Received from %s in %s%s"
+                .formatted(mark.source(), mark.position(), hasOtherId ? ", where its id is " + mark.id() : ""));
     }
 
     private String payload(SecretPaths paths) {

@@ -132,10 +132,12 @@ final class TopicFacts {
     }
 
     private static Instant start(FoundRows found, RowFacts row) {
+        List<Instant> known = row.channel(row.kind).steps.values().stream().map(RowTrace.Step::at).toList();
         return row.capturedAt
+                // The id of a received event tells when the sender wrote it, which may be long before.
+                .or(() -> row.received().flatMap(any -> known.stream().min(Comparator.naturalOrder())))
                 .map(at -> at.minus(CLOCK_SKEW))
-                .orElseGet(() -> start(
-                        found, row.channel(row.kind).steps.values().stream().map(RowTrace.Step::at)));
+                .orElseGet(() -> start(found, known.stream()));
     }
 
     /** Prefers the time in a version 7 id, because an application can backdate {@code occurred_at}. */

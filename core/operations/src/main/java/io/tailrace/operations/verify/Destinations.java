@@ -66,6 +66,9 @@ final class Destinations {
      * none if today's route is audited, and its topics were in use before the event.
      */
     List<String> former(Fact event) {
+        if (isReceived(event)) {
+            return List.of();
+        }
         Set<String> expected = of(event);
         boolean isRouteKnown = isAudited(event)
                 && !expected.isEmpty()
@@ -77,8 +80,13 @@ final class Destinations {
                 .toList();
     }
 
+    /** Whether the fact is a record of an event that came from another service. */
+    boolean isReceived(Fact fact) {
+        return fact.kind() == Fact.Kind.RAW_RECEIVED || (fact.isCopy() && fact.topic().equals(topics.inboundEvents()));
+    }
+
     boolean isAudited(Fact event) {
-        return RowName.event(event.name())
+        return isReceived(event) || RowName.event(event.name())
                 .name()
                 .flatMap(name -> rule(name, event.version()))
                 .map(RoutesConfig.Rule::audit)
@@ -87,6 +95,11 @@ final class Destinations {
 
     /** Returns the topics to which the routes send an event, and remembers them. */
     Set<String> of(Fact event) {
+        if (event.kind() == Fact.Kind.RAW_RECEIVED) {
+            all.add(topics.inboundEvents());
+            current.add(topics.inboundEvents());
+            return Set.of(topics.inboundEvents());
+        }
         return routed.computeIfAbsent(new Event(event.name(), event.version()), any -> {
             Set<String> found = new TreeSet<>();
             RowName.event(event.name()).name().ifPresent(name -> found.addAll(route(name, event.version())));

@@ -90,11 +90,15 @@ final class EventJudge {
                 && facts.stream().filter(Fact::isCopy).count() <= 1) {
             return Optional.empty();
         }
+        // After a restore, or a seek past the outbox's retention, one received row follows another of the same id.
+        boolean isReceived = facts.stream().anyMatch(destinations::isReceived);
         // The first look knows only the rows of the window.
-        boolean mayHaveRow = rows > 0 || look.isFirst();
+        boolean mayHaveRow = !isReceived && (rows > 0 || look.isFirst());
         // Without a row, as after emit, only the transaction tells a copy from an id that was used again.
+        // A restored database issues its transaction ids again, so the commit time counts too.
+        Function<Fact, String> transaction = raw -> mayHaveRow ? "" : raw.xid() + " " + (isReceived ? raw.committed() : 0);
         Stream<List<Fact>> captured =
-                group(facts.stream().filter(Fact::isRaw), raw -> raw.digest() + " " + (mayHaveRow ? 0 : raw.xid()))
+                group(facts.stream().filter(Fact::isRaw), raw -> raw.digest() + " " + transaction.apply(raw))
                         .stream()
                         .filter(same -> same.size() > Math.max(1, rows));
         Stream<List<Fact>> routed = events.stream()

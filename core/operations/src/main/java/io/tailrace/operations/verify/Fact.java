@@ -1,5 +1,9 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
+import io.tailrace.contract.header.VerbatimHeaders;
+import io.tailrace.contract.name.Topics;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -41,6 +45,8 @@ record Fact(
         RAW,
         /** Like {@link #RAW}, for a row of a moved table, whose destination record carries no id of ours. */
         RAW_MOVED,
+        /** Like {@link #RAW}, for an event of another service, which no route applies to. */
+        RAW_RECEIVED,
         /** A record of a destination. The digest is that of its content. */
         COPY,
         /** Like {@link #COPY}, for an event that {@link EventResender} sent again. */
@@ -63,7 +69,15 @@ record Fact(
         /** A dead letter was discarded or has expired. */
         CLEARED,
         /** An operator accepted a finding. The name is its {@link Finding#acceptance}. */
-        ACCEPTED
+        ACCEPTED;
+
+        /** Returns the kind of a raw topic's record. */
+        static Kind ofRaw(String channel, Headers headers) {
+            if (channel.equals(Topics.EVENTS) && Received.of(headers).isPresent()) {
+                return RAW_RECEIVED;
+            }
+            return headers.text(VerbatimHeaders.TOPIC).isPresent() ? RAW_MOVED : RAW;
+        }
     }
 
     /** A fact that has no place in a topic. */
@@ -76,7 +90,7 @@ record Fact(
     }
 
     boolean isRaw() {
-        return kind == Kind.RAW || kind == Kind.RAW_MOVED;
+        return kind == Kind.RAW || kind == Kind.RAW_MOVED || kind == Kind.RAW_RECEIVED;
     }
 
     boolean isCopy() {

@@ -1,5 +1,6 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
@@ -171,7 +172,9 @@ final class Tables {
         } while (rows.size() >= ROWS_PER_STATEMENT);
 
         boolean hasOtherIds = hasOtherIds(table, now);
-        if (!hasOtherIds && scanBytes != Long.MAX_VALUE && size(table).bytes() > (isOutbox ? SMALL_BYTES : scanBytes)) {
+        // A received event keeps the sender's id, which is as old as the receiver is late.
+        boolean hasOldIds = isOutbox && !InboundConfig.of(config).isEmpty();
+        if (!hasOtherIds && !hasOldIds && scanBytes != Long.MAX_VALUE && size(table).bytes() > (isOutbox ? SMALL_BYTES : scanBytes)) {
             return true;
         }
         String others = recent + " AND (r.id <= ? OR r.id > ?)";

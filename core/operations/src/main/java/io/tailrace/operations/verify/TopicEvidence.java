@@ -13,7 +13,6 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -174,14 +173,14 @@ final class TopicEvidence {
                     boolean isAction =
                             headers.kind().filter(RecordKind.CONTROL::equals).isPresent();
                     if (!isAction) {
-                        Kind kind = headers.text(VerbatimHeaders.TOPIC).isPresent() ? Kind.RAW_MOVED : Kind.RAW;
+                        Kind kind = Kind.ofRaw(channel, headers);
                         fact(kind, channel, record, headers).ifPresent(fact -> {
                             look.add(fact.withDigest(contentDigest(fact, record)));
                             if (channel.equals(Topics.EVENTS)) {
                                 destinations.of(fact);
                             }
                         });
-                        if (kind == Kind.RAW && channel.equals(Topics.EVENTS) && headers.has(PayloadForm.NULL)) {
+                        if (kind != Kind.RAW_MOVED && channel.equals(Topics.EVENTS) && headers.has(PayloadForm.NULL)) {
                             fact(Kind.EMPTY_RAW, channel, record, headers).ifPresent(look::add);
                         }
                     }

@@ -12,7 +12,9 @@ import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.history.History;
+import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.operations.progress.KafkaWatch;
 import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.status.Holds;
@@ -115,6 +117,13 @@ record CachedReadings(TailraceConfig config, Backend backend, RowPages rows, Vis
                 config.topicNames().operations(),
                 List.of("verification", source.name()),
                 new VerifyRecords(config.of(source))::read));
+    }
+
+    @Override
+    public Reading<List<InboundTopic>> inbound(SourceConfig source) {
+        KafkaWatch watch = backend.watch();
+        OperatorDatabase database = backend.database(source);
+        return current(backend.fromKafka(List.of("inbound", source.name()), () -> watch.inbound(source, database)));
     }
 
     /** Static, because a snapshot keeps its read, which must not keep this visit. */

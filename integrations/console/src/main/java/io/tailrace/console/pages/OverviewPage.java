@@ -23,11 +23,13 @@ import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.status.Concern;
 import io.tailrace.operations.status.Concern.Line;
 import io.tailrace.operations.status.Concern.Target;
 import io.tailrace.operations.status.FlowReport;
 import io.tailrace.operations.status.FlowReport.Stage;
+import io.tailrace.operations.status.InboundConcerns;
 import io.tailrace.operations.status.StatusVerdict;
 import j2html.tags.DomContent;
 import java.util.List;
@@ -174,10 +176,25 @@ public final class OverviewPage {
                                         column(stages.subList(sources, sources + 1)),
                                         column(stages.subList(sources + 1, stages.size())))
                                 .withClass("flow"))
+                .with(verdict.inbound().stream().map(OverviewPage::inbound))
                 .condWith(
                         sources > 1,
                         p("Rates and backlogs count the rows of all sources.").withClass("note"))
                 .withClass("card");
+    }
+
+    private static DomContent inbound(InboundTopic topic) {
+        Tone tone = switch (topic.condition()) {
+            case READING -> Tone.GOOD;
+            case FORBIDDEN -> Tone.MUTED;
+            case BEHIND, WAITING, NO_TABLE, NO_TOPIC, NOT_BEGUN -> Tone.WARN;
+            case EXPIRED, RECREATED, COPIED -> Tone.BAD;
+        };
+        return p(
+                        text("Inbound %s, topic %s ".formatted(topic.inbound(), topic.topic())),
+                        Ui.badge(tone, topic.condition().state()),
+                        text(" " + InboundConcerns.lagText(topic)))
+                .withClass("note");
     }
 
     private static DomContent column(List<Stage> stages) {

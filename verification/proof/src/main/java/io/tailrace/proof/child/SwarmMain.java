@@ -36,6 +36,12 @@ public final class SwarmMain {
     /** The subscription with a webhook. */
     public static final String HOOKED = "swarm-hooked";
 
+    /** The inbound that receives {@link #SENDER_TOPIC}. */
+    public static final String INBOUND = "swarm";
+
+    /** Stands for the topic of another service. */
+    public static final String SENDER_TOPIC = "sender.swarm";
+
     /** A row's id in {@code proof_swarm_mended} ends its rejections. Only the webhook's effects have an attempt. */
     public static final String CREATE_TABLES = """
             CREATE TABLE proof_swarm_effect (id uuid NOT NULL, n bigint GENERATED ALWAYS AS IDENTITY, attempt integer);
@@ -91,6 +97,7 @@ public final class SwarmMain {
                 .set("executor.external-lease", LEASE)
                 .set("kafka.properties", ChildSettings.shortSession("reconnect.backoff.max.ms", "500"))
                 .set("executor.retry", RETRY)
+                .set("inbound." + INBOUND + ".topics", List.of(SENDER_TOPIC))
                 .set("executor.retry-by-name", Map.of("swarm.free.stops.*", stops, "swarm.limited.stops.*", stops))
                 .set(
                         "subscriptions." + SUBSCRIPTION,

@@ -61,6 +61,10 @@ final class SwarmLedger {
                 THEN false ELSE nullif(owed, true) END
             WHERE id = ANY (string_to_array(?, ',')::uuid[])""".formatted(STORED);
 
+    private static final String SKIPPED = """
+            UPDATE proof_swarm SET owed = nullif(owed, true), ordered = false
+             WHERE starts_with(key, ?) AND id NOT IN (SELECT id FROM tailrace.outbox)""";
+
     static final String COUNT_OPEN = "SELECT count(*)" + WITHOUT_EFFECT;
 
     private final Connection connection;
@@ -107,6 +111,11 @@ final class SwarmLedger {
 
     void erased(List<String> ids, boolean isComplete) throws SQLException {
         SqlRunner.execute(connection, ERASED, isComplete, SwarmMain.HOOKED, String.join(",", ids));
+    }
+
+    /** A later seek may still bring the events that one has skipped. */
+    void skippedUnreceived() throws SQLException {
+        SqlRunner.execute(connection, SKIPPED, SwarmSender.KEY_PREFIX);
     }
 
     void mayBeOvertaken(String id) throws SQLException {

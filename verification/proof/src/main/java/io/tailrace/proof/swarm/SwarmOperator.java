@@ -9,6 +9,7 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.erase.Eraser;
 import io.tailrace.operations.erase.ErasureReport;
 import io.tailrace.operations.erase.ErasureTarget;
+import io.tailrace.operations.inbound.InboundSeek;
 import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
@@ -46,6 +47,7 @@ final class SwarmOperator implements AutoCloseable {
         DISCARD,
         RECONCILE,
         ERASE,
+        SEEK,
         RESTART
     }
 
@@ -80,6 +82,7 @@ final class SwarmOperator implements AutoCloseable {
     private final Connection connection;
     private final Connection locker;
     private final SwarmLedger ledger;
+    private final SwarmSender sender;
     private final Random random;
     private final TailraceConfig config;
     private final DeadLetterAdmin deadLetters;
@@ -87,10 +90,11 @@ final class SwarmOperator implements AutoCloseable {
     private int requests;
 
     /** Starts two executors, and waits until they run. */
-    SwarmOperator(Testbed testbed, Connection connection, SwarmLedger ledger, Random random) throws SQLException {
+    SwarmOperator(Testbed testbed, Connection connection, SwarmLedger ledger, SwarmSender sender, Random random) throws SQLException {
         this.testbed = testbed;
         this.connection = connection;
         this.ledger = ledger;
+        this.sender = sender;
         this.random = random;
         this.config = SwarmMain.config(testbed.childSettings());
         this.deadLetters = new DeadLetterAdmin(config);
@@ -140,6 +144,7 @@ final class SwarmOperator implements AutoCloseable {
                 new Reconciliation(config, Clock.systemUTC())
                         .run(Optional.empty(), false).stream().anyMatch(counts -> counts.pending() > 0);
             case ERASE -> erase(id);
+            case SEEK -> seek();
             case RESTART -> restart(random.nextInt(executors.size()));
         };
     }
@@ -197,6 +202,10 @@ final class SwarmOperator implements AutoCloseable {
             return false;
         }
         ErasureTarget target = targets.get(0);
+        // An event that arrived during the erasure might be erased without the ledger knowing.
+        if (target.key().orElseThrow().startsWith(SwarmSender.KEY_PREFIX) && !sender.isAllReceived(connection)) {
+            return false;
+        }
         List<String> ids = ledger.rowsOf(target.key().orElseThrow(), target.tenant());
         Duration patience = Duration.ofSeconds(random.nextBoolean() ? 0 : 5);
         try {
@@ -212,6 +221,17 @@ final class SwarmOperator implements AutoCloseable {
             }
             return false;
         }
+    }
+
+    /** Mostly goes back, which must repeat no effect, and bring no erased event to its handler. */
+    private boolean seek() throws SQLException {
+        boolean skips = random.nextInt(4) == 0;
+        List<InboundSeek.Move> moves = new InboundSeek(config, SwarmMain.INBOUND, Clock.systemUTC())
+                .run(skips ? InboundSeek.LATEST : InboundSeek.EARLIEST, Optional.empty(), false);
+        if (skips) {
+            ledger.skippedUnreceived();
+        }
+        return moves.stream().anyMatch(move -> move.skipped() + move.repeated() > 0);
     }
 
     /** Leaves an executor alone that is still starting. */

@@ -41,21 +41,23 @@ public final class SwarmRounds {
 
     /** Ends early if a round leaves rows behind, because each later round would wait for them too. */
     public void run(int rounds, ProofResult verdict) throws SQLException {
-        try (Connection connection = testbed.sql.connect()) {
+        try (Connection connection = testbed.sql.connect();
+ SwarmSender sender = new SwarmSender(testbed)) {
             SwarmLedger ledger = new SwarmLedger(connection);
             try (SwarmOperator operator =
-                    new SwarmOperator(testbed, connection, ledger, new Random(random.nextLong()))) {
+                    new SwarmOperator(testbed, connection, ledger, sender, new Random(random.nextLong()))) {
                 int round = 0;
                 do {
                     List<Feature> features = subset(Feature.values(), 2);
                     List<Action> actions = subset(Action.values(), 3);
                     testbed.log(
                             "Round %d of %d: %s with %s".formatted(++round, rounds, names(features), names(actions)));
-                    play(new SwarmWorkload(connection, ledger, round, Set.copyOf(features), random), operator, actions);
+                    play(new SwarmWorkload(connection, ledger, sender, round, Set.copyOf(features), random), operator, actions);
                     ledger.adoptOtherCommands();
                 } while (drain(operator) && round < rounds);
                 verdict.put("swarmRounds", round);
             }
+            verdict.put("swarmReceived", sender.sent());
             verdict.put("swarmActions", performed.byKey());
             ledger.addChecks(verdict);
         }

@@ -26,7 +26,8 @@ final class SwarmWorkload {
         SUBSCRIPTIONS,
         WEBHOOKS,
         SHARED_TRANSACTIONS,
-        TENANTS
+        TENANTS,
+        RECEIVED
     }
 
     static final String SCHEDULE = "swarm";
@@ -50,16 +51,18 @@ final class SwarmWorkload {
 
     private final Connection connection;
     private final SwarmLedger ledger;
+    private final SwarmSender sender;
     private final Set<Feature> features;
     private final Random random;
     private final Clock clock = Clock.systemUTC();
     private final List<String> keys;
     private int limitedRows;
 
-    SwarmWorkload(Connection connection, SwarmLedger ledger, int round, Set<Feature> features, Random random)
+    SwarmWorkload(Connection connection, SwarmLedger ledger, SwarmSender sender, int round, Set<Feature> features, Random random)
             throws SQLException {
         this.connection = connection;
         this.ledger = ledger;
+        this.sender = sender;
         this.features = features;
         this.random = random;
         this.keys = IntStream.rangeClosed(0, random.nextInt(4))
@@ -71,12 +74,17 @@ final class SwarmWorkload {
         }
     }
 
-    /** Inserts some rows of one key in one transaction. */
+    /** Inserts some rows of one key in one transaction, or sends them as another service. */
     void insertBurst() throws SQLException {
         String key = keys.get(random.nextInt(keys.size()));
         String channel = uses(Feature.SUBSCRIPTIONS, 2) ? SwarmMain.SUBSCRIPTION : Topics.COMMANDS;
         if (uses(Feature.WEBHOOKS, 2)) {
             channel = SwarmMain.HOOKED;
+        }
+        // Own and received events of one key have no order, so the latter have keys of their own.
+        if (uses(Feature.RECEIVED, 2)) {
+            key = SwarmSender.KEY_PREFIX + key;
+            channel = channel.equals(Topics.COMMANDS) ? SwarmMain.SUBSCRIPTION : channel;
         }
         connection.setAutoCommit(false);
         for (int left = random.nextInt(MAX_BURST); left >= 0; left--) {
@@ -100,7 +108,10 @@ final class SwarmWorkload {
                         uses(Feature.OUTAGES, 10) ? clock.millis() + random.nextInt(3_000) : 0,
                         stopsKey || continues)
                 .toJson();
-        if (isEvent) {
+        if (key.startsWith(SwarmSender.KEY_PREFIX)) {
+            sender.send(id, name, key, tenant, payload);
+            ledger.add(id, channel, key, true);
+        } else if (isEvent) {
             SqlRunner.execute(connection, INSERT_EVENT, id, name, key, tenant, payload);
             ledger.add(id, channel, key, true);
         } else {

@@ -1,0 +1,5 @@
+/** Shows and sets how far the topics of other services have been received. The receiver itself runs in the executor. */
+@NullMarked
+package io.tailrace.operations.inbound;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,92 @@
+package io.tailrace.operations.status;
+
+import io.tailrace.contract.Plural;
+import io.tailrace.contract.SafeText;
+import io.tailrace.operations.ShellText;
+import io.tailrace.operations.inbound.InboundTopic;
+import io.tailrace.operations.status.Concern.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Puts the state of a received topic into words. No consumer group shows it, because its position is in the database. */
+public final class InboundConcerns {
+
+    private static final String ASK_EXECUTOR =
+            "Check that an executor with this inbound runs. Its health says what the topic waits for.";
+
+    private InboundConcerns() {}
+
+    /** Returns a text such as "At most 12 records unread, the oldest for 3 s.", or an empty one if the lag is not known. */
+    public static String lagText(InboundTopic topic) {
+        return topic.lag()
+                .map(lag -> lag.offsets() == 0
+                        ? "No backlog."
+                        : "At most %s unread, the oldest for %s."
+                                .formatted(Plural.of(lag.offsets(), "record"), Amounts.duration(lag.oldest())))
+                .orElse("");
+    }
+
+    /** @param hasSeveralSources whether texts and commands must name the source */
+    static Optional<Concern> of(InboundTopic topic, boolean hasSeveralSources) {
+        String subject = "Topic " + topic.topic() + (hasSeveralSources ? " of " + topic.source() : "");
+        String stopped = subject + " is not received";
+        return switch (topic.condition()) {
+            case READING -> Optional.empty();
+            case BEHIND ->
+                Optional.of(Concern.of(
+                        Kind.PART_BEHIND,
+                        subject + " is received "
+                                + Amounts.duration(topic.lag().orElseThrow().oldest()) + " late",
+                        lagText(topic) + " " + ASK_EXECUTOR));
+            case WAITING -> Optional.of(Concern.of(Kind.PART_WAITING, subject + " waits to be received", SafeText.singleLine(topic.waitsFor())));
+            case NO_TABLE ->
+                Optional.of(Concern.of(Kind.PART_WAITING, stopped, "The schema has no table for its position.")
+                        .run("tailrace db migrate"));
+            case NO_TOPIC ->
+                Optional.of(Concern.of(
+                        Kind.PART_WAITING,
+                        stopped,
+                        "It does not exist. Have the sender create it, or correct inbound.%s.topics."
+                                .formatted(topic.inbound())));
+            case NOT_BEGUN -> Optional.of(Concern.of(Kind.PART_WAITING, stopped + " yet", ASK_EXECUTOR));
+            case EXPIRED ->
+                refused(
+                        stopped,
+                        "Kafka no longer has the records at its position. Ask the sender what was lost, and choose where to go on.",
+                        seek(topic, hasSeveralSources, "earliest"));
+            case RECREATED ->
+                refused(
+                        stopped,
+                        "It was deleted and created again, so its position means nothing. Choose where to go on.",
+                        seek(topic, hasSeveralSources, "earliest"));
+            case COPIED ->
+                refused(
+                        stopped,
+                        "This database is a copy. If it should receive these events too, choose where to go on.",
+                        seek(topic, hasSeveralSources, "latest"));
+            case FORBIDDEN ->
+                Optional.of(Concern.of(
+                        Kind.UNREADABLE, subject + " could not be read", "Grant your user Read and Describe on it."));
+        };
+    }
+
+    /** Whether the sender's events have waited for long, or will until an operator acts. */
+    static boolean isLate(InboundTopic topic) {
+        return topic.condition().isRefused()
+                || topic.lag().filter(lag -> lag.oldest().compareTo(FlowReport.MAX_AGE) > 0).isPresent();
+    }
+
+    private static String seek(InboundTopic topic, boolean namesSource, String to) {
+        List<String> words = new ArrayList<>(List.of("subscriptions", "seek", topic.inbound()));
+        if (namesSource) {
+            words.add("--source=" + topic.source());
+        }
+        words.addAll(List.of("--topic=" + topic.topic(), "--to=" + to, "--dry-run"));
+        return ShellText.commandLine(words);
+    }
+
+    private static Optional<Concern> refused(String title, String remedy, String command) {
+        return Optional.of(Concern.of(Kind.INBOUND_REFUSED, title, remedy).run(command));
+    }
+}
