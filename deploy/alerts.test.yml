@@ -443,6 +443,25 @@ tests:
               runbook: runbooks/TailraceTopicHidden.md
       - {alertname: TailraceTopicHidden, eval_time: 11m}
 
+  - name: a received topic waits, and is then refused until a seek, while another executor stands by
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_inbound_waiting{instance="a",source="billing",inbound="shop",topic="sales"}', values: 0x4 1x6 0x9}
+      - {series: 'tailrace_inbound_refused{instance="a",source="billing",inbound="shop",topic="sales"}', values: 0x11 1x4 0x4}
+      - {series: 'tailrace_inbound_waiting{instance="b",source="billing",inbound="shop",topic="sales"}', values: 0x21}
+      - {series: 'tailrace_inbound_refused{instance="b",source="billing",inbound="shop",topic="sales"}', values: 0x21}
+    alert_rule_test:
+      - {alertname: TailraceInboundStopped, eval_time: 9m}
+      - alertname: TailraceInboundStopped
+        eval_time: 11m
+        exp_alerts: &inbound-stopped
+          - exp_labels: {severity: critical, source: billing, inbound: shop, topic: sales}
+            exp_annotations:
+              summary: The events of topic sales are not received.
+              runbook: runbooks/TailraceInboundStopped.md
+      - {alertname: TailraceInboundStopped, eval_time: 15m, exp_alerts: *inbound-stopped}
+      - {alertname: TailraceInboundStopped, eval_time: 18m}
+
   - name: an internal topic is not a destination
     interval: 1m
     input_series:

@@ -176,6 +176,13 @@ groups:
         annotations:
           summary: Subscription {{ $labels.subscription }} may not describe a topic that has events for it.
           runbook: runbooks/TailraceTopicHidden.md
+      - alert: TailraceInboundStopped
+        expr: max by (namespace, source, inbound, topic) (tailrace_inbound_refused + tailrace_inbound_waiting) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The events of topic {{ $labels.topic }} are not received.
+          runbook: runbooks/TailraceInboundStopped.md
       - alert: TailraceKeysStopped
         expr: sum by (namespace) (tailrace_router_stopped_keys) > 0
         for: 1m

@@ -86,7 +86,10 @@ final class Destinations {
     }
 
     boolean isAudited(Fact event) {
-        return isReceived(event) || RowName.event(event.name())
+ if (isReceived(event)) {
+ return routes.audit();
+ }
+ return RowName.event(event.name())
                 .name()
                 .flatMap(name -> rule(name, event.version()))
                 .map(RoutesConfig.Rule::audit)

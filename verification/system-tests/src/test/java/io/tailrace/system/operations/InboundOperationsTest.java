@@ -1,0 +1,237 @@
+package io.tailrace.system.operations;
+
+import static io.tailrace.system.fixture.BillingHandler.BILLING;
+import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
+import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.cli.runtime.RunningConsole;
+import io.tailrace.contract.header.Received;
+import io.tailrace.operations.TimeIds;
+import io.tailrace.operations.verify.Verdict;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the operator's verbs on events that were received from another service. */
+@RealParts
+class InboundOperationsTest {
+
+    private static final String POSITIONS =
+            "SELECT string_agg(concat_ws(':', partition, next_offset, refusal), ' ' ORDER BY partition) FROM tailrace.inbound_position";
+
+    /** The sender made its ids long before they are received. */
+    private final UUID yesterday = TimeIds.before(Instant.now().minus(Duration.ofDays(1)));
+
+    @Test
+    void seeksWithinWhatInboxRemembersAndShowsEachState(Stack stack) throws Exception {
+        try (VerifiedPipeline pipeline = receiving(stack)) {
+            pipeline.parts.createTopics(pipeline.admin, stack.bootstrapServers(), pipeline.sales);
+            assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "It does not exist.");
+            assertThat(pipeline.parts.runFailing("subscriptions seek shop --to latest")).contains("does not exist");
+            assertThat(pipeline.parts.runFailing("subscriptions seek crm --to latest")).contains("has [shop]");
+            assertThat(pipeline.parts.runFailing("subscriptions seek shop --to latest --topic other"))
+                    .contains("does not read other");
+
+            stack.createTopic("sender", 2, Map.of("retention.ms", "-1"));
+            send(pipeline, 1, "", Duration.ofDays(40));
+            send(pipeline, 2, "", Duration.ofHours(3));
+            send(pipeline, 3, "", Duration.ofHours(1));
+            assertThat(pipeline.parts.run("status")).contains("is not received yet", "At most 3 records unread");
+            assertThat(pipeline.parts.run("subscriptions seek shop --to earliest --dry-run")).doesNotContain("limited:");
+            assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("null");
+
+            pipeline.parts.run("subscriptions seek shop --to 2h --why moved");
+            assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:2 1:0");
+            assertThat(pipeline.parts.run("log")).contains("subscriptions seek", "2 offsets skipped", "moved");
+            assertThat(pipeline.parts.run("status")).contains("sender: behind. At most 1 record unread");
+            assertThat(pipeline.parts.run("subscriptions seek shop --to earliest")).contains("limited:");
+            assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:1 1:0");
+            pipeline.parts.run("subscriptions seek shop --to latest");
+            assertThat(pipeline.parts.run("status -o json")).containsPattern("\"reading\",\\s+\"mostRecords\" : 0");
+
+            stack.execute("UPDATE tailrace.inbound_position SET waiting = 'No <router> runs.' WHERE partition = 1");
+            assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "No <router> runs.");
+            try (RunningConsole console = RunningConsole.startForDevelopment(pipeline.parts.config())) {
+                await().atMost(TIMEOUT)
+                        .untilAsserted(() -> assertThat(page(console))
+                                .contains("Inbound shop, topic " + sender(stack), "No &lt;router&gt; runs."));
+            }
+
+            // The positions of a former topic, which had more partitions, set no limit.
+            stack.execute(
+                    "INSERT INTO tailrace.inbound_position (topic, partition, inbound, topic_id, next_offset) VALUES ('%s', 2, 'shop', '', 9)"
+                            .formatted(sender(stack)),
+                    "UPDATE tailrace.inbound_position SET topic_id = 'former', refusal = 'recreated'");
+            seekAsAdvised(pipeline, "created again");
+            assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:0 1:0");
+            stack.execute("UPDATE tailrace.inbound_position SET refusal = 'copied'");
+            seekAsAdvised(pipeline, "is a copy");
+            assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:3 1:0");
+
+            stack.execute("DROP TABLE tailrace.inbound_position");
+            assertThat(pipeline.parts.run("status")).contains("no table for its position");
+            assertThat(pipeline.parts.run("subscriptions seek shop --to latest", 3)).contains("db migrate");
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void eventsStayPrivateAndTakeEffectOnceThroughEveryVerb(Stack stack) throws SQLException {
+        stack.createTopic("sender", 1);
+        try (VerifiedPipeline pipeline = receiving(stack)) {
+            String inboundEvents = pipeline.parts.topics().inboundEvents();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.startExecutor();
+            send(pipeline, 1, "", Duration.ZERO);
+            send(pipeline, 2, ", \"rejectUnless\": \"mended\"", Duration.ZERO);
+            pipeline.awaitClean(BILLING, Map.of(Verdict.DELIVERED, 1L, Verdict.DEAD, 1L));
+            assertThat(pipeline.parts.run("trace " + id(1)))
+                    .contains(
+                            "Received from /shop in %s, partition 0, offset 0".formatted(sender(stack)),
+                            "Delivered to " + inboundEvents);
+
+            pipeline.app.switchOn("mended");
+            await().atMost(TIMEOUT).until(() -> !pipeline.parts.deadLetters().rowIds(BILLING).isEmpty());
+            pipeline.parts.run("dlq replay --channel billing " + id(2));
+            awaitEffects(pipeline, 1, 2);
+            pipeline.parts.run("subscriptions rerun billing --since 1h");
+            awaitEffects(pipeline, 1, 2, 1, 2);
+
+            pipeline.deleteRecords(inboundEvents);
+            pipeline.mend(pipeline.expectWrong("missing events", List.of(id(1), id(2))));
+            pipeline.awaitRecords(inboundEvents, 2);
+
+            assertThat(pipeline.parts.run("erase --key k")).contains("2 events", inboundEvents, "sending services");
+            pipeline.parts.run("subscriptions seek shop --to earliest");
+            send(pipeline, 3, "", Duration.ZERO);
+            awaitEffects(pipeline, 1, 2, 1, 2, 3);
+            assertThat(pipeline.app.queryLong("SELECT count(*) FROM tailrace.outbox")).isEqualTo(3);
+            assertThat(pipeline.report().findings()).isEmpty();
+
+            pipeline.stopExecutor();
+            send(pipeline, 4, "", Duration.ZERO);
+            pipeline.deleteRecords(sender(stack));
+            send(pipeline, 5, "", Duration.ZERO);
+            pipeline.startExecutor();
+            await().atMost(TIMEOUT).until(() -> pipeline.app.queryString(POSITIONS).equals("0:3:expired"));
+            assertThat(pipeline.parts.run("verify --since 1h", 3)).contains("because it is refused");
+            seekAsAdvised(pipeline, "no longer has the records");
+            awaitEffects(pipeline, 1, 2, 1, 2, 3, 5);
+            assertThat(pipeline.awaitRecords(pipeline.sales, 0)).isEmpty();
+        }
+    }
+
+    /** The restore goes back to the first event. The second was handled, and the third is unread in the private topic. */
+    @Test
+    @Tag("ci")
+    void reconcileKeepsOrderOfEventsWhoseRowsWereLost(Stack stack) throws SQLException {
+        stack.createTopic("sender", 1);
+        try (VerifiedPipeline pipeline = receiving(stack)) {
+            String inboundEvents = pipeline.parts.topics().inboundEvents();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.startExecutor();
+            send(pipeline, 1, "", Duration.ZERO);
+            send(pipeline, 2, "", Duration.ZERO);
+            awaitEffects(pipeline, 1, 2);
+            pipeline.stopExecutor();
+            send(pipeline, 3, "", Duration.ZERO);
+            Received mark = new Received(
+                    id(3), "shop", sender(stack), 0, 2, "/shop", id(3).toString(), Optional.empty(), Optional.empty());
+            stack.execute("""
+                    INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload, headers)
+                    VALUES ('%s', '%s', 'k', '{"n": 3}', '{"%s": "%s"}')""".formatted(id(3), SOLD, Received.HEADER, mark.text()));
+            pipeline.awaitRecords(inboundEvents, 3);
+            stack.execute(
+                    "DELETE FROM tailrace.outbox WHERE id <> '%s'".formatted(id(1)),
+                    "DELETE FROM tailrace.delivery WHERE event_id <> '%s'".formatted(id(1)),
+                    "DELETE FROM app.effect WHERE n > 1",
+                    "UPDATE tailrace.inbound_position SET next_offset = 1");
+
+            pipeline.parts.run("reconcile --since 1h");
+            pipeline.startExecutor();
+
+            awaitEffects(pipeline, 1, 2, 3);
+            pipeline.awaitRecords(inboundEvents, 5);
+            pipeline.awaitClean(BILLING, Map.of(Verdict.DELIVERED, 3L));
+            assertThat(pipeline.app.effectsOf("k")).containsExactly(1, 2, 3);
+
+            // A record that is in the raw topic twice is still found.
+            String raw = pipeline.parts.topics().rawEvents();
+            pipeline.copy(pipeline.awaitRecords(raw, 5).subList(0, 1), raw, true);
+            pipeline.expectWrong("doubled events", List.of(id(1)));
+        }
+    }
+
+    private static VerifiedPipeline receiving(Stack stack) throws SQLException {
+        return new VerifiedPipeline(
+                stack, settings -> settings.subscription(BILLING, SOLD).with("inbound.shop.topics", sender(stack)).with("console.port", "0"));
+    }
+
+    private static String sender(Stack stack) {
+        return stack.namespace() + ".sender";
+    }
+
+    private UUID id(int n) {
+        return new UUID(yesterday.getMostSignificantBits() | 0x7000, Long.MIN_VALUE | n);
+    }
+
+    private void send(VerifiedPipeline pipeline, int n, String moreFields, Duration age) {
+        var record = new ProducerRecord<>(
+                sender(pipeline.stack),
+                0,
+                Instant.now().minus(age).toEpochMilli(),
+                utf8("k"),
+                utf8("{\"n\": " + n + moreFields + "}"));
+        Map.of("ce_specversion", "1.0", "ce_id", id(n).toString(), "ce_source", "/shop", "ce_type", SOLD)
+                .forEach((name, value) -> record.headers().add(name, utf8(value)));
+        try (KafkaProducer<byte[], byte[]> producer =
+                KafkaClients.producer(ClientSettings.producer(pipeline.parts.config().kafka()))) {
+            AdminCalls.await(producer.send(record));
+        }
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static void awaitEffects(VerifiedPipeline pipeline, Integer... expected) throws SQLException {
+        await().atMost(TIMEOUT).until(() -> pipeline.app.effectsOf("k").size() >= expected.length);
+        assertThat(pipeline.app.effectsOf("k")).containsExactly(expected);
+    }
+
+    private static void seekAsAdvised(VerifiedPipeline pipeline, String cause) {
+        String status = pipeline.parts.run("status");
+        assertThat(status).startsWith("CRITICAL").contains("sender: refused.", cause);
+        Matcher command = Pattern.compile("subscriptions seek .*(?= --dry-run)").matcher(status);
+        assertThat(command.find()).as(status).isTrue();
+        pipeline.parts.run(command.group());
+    }
+
+    private static String page(RunningConsole console) throws IOException {
+        try (InputStream page = URI.create(console.url()).toURL().openStream()) {
+            return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+}
