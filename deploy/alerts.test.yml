@@ -454,12 +454,18 @@ tests:
       - {alertname: TailraceInboundStopped, eval_time: 9m}
       - alertname: TailraceInboundStopped
         eval_time: 11m
-        exp_alerts: &inbound-stopped
+        exp_alerts:
           - exp_labels: {severity: critical, source: billing, inbound: shop, topic: sales}
             exp_annotations:
               summary: The events of topic sales are not received.
               runbook: runbooks/TailraceInboundStopped.md
-      - {alertname: TailraceInboundStopped, eval_time: 15m, exp_alerts: *inbound-stopped}
+      - alertname: TailraceInboundStopped
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical, source: billing, inbound: shop, topic: sales}
+            exp_annotations:
+              summary: The events of topic sales are not received.
+              runbook: runbooks/TailraceInboundStopped.md
       - {alertname: TailraceInboundStopped, eval_time: 18m}
 
   - name: an internal topic is not a destination

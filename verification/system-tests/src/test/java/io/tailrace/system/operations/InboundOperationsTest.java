@@ -47,7 +47,7 @@ class InboundOperationsTest {
     @Test
     void seeksWithinWhatInboxRemembersAndShowsEachState(Stack stack) throws Exception {
         try (VerifiedPipeline pipeline = receiving(stack)) {
-            pipeline.parts.createTopics(pipeline.admin, stack.bootstrapServers(), pipeline.sales);
+            pipeline.parts.createTopics(pipeline.admin, stack.bootstrapServers(), pipeline.parts.topics().inboundEvents());
             assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "It does not exist.");
             assertThat(pipeline.parts.runFailing("subscriptions seek shop --to latest")).contains("does not exist");
             assertThat(pipeline.parts.runFailing("subscriptions seek crm --to latest")).contains("has [shop]");
