@@ -85,7 +85,10 @@ public final class InboundSeek {
             if (!positions.exist()) {
                 throw new StartRefused("The schema has no table for received topics. First run: tailrace db migrate");
             }
-            List<Move> moves = new ArrayList<>();
+            if (!dryRun) {
+ positions.lock();
+ }
+ List<Move> moves = new ArrayList<>();
             for (Target target : targets) {
                 moves.addAll(move(positions, target, dryRun));
             }
@@ -104,9 +107,7 @@ public final class InboundSeek {
         List<Target> targets = new ArrayList<>();
         try (Admin admin = KafkaClients.admin(config.kafka());
                 TopicScanner scanner = TopicScanner.forPeeking(config.kafka())) {
-            for (String name : only.map(List::of).orElse(inbound.topics()).stream()
-                    .sorted()
-                    .toList()) {
+            for (String name : only.map(List::of).orElse(inbound.topics())) {
                 SenderTopic topic = SenderTopic.read(admin, scanner, name)
                         .orElseThrow(() -> new OperationFailedException(
                                 "topic %s does not exist: have the sender create it, or choose another with --topic"
@@ -119,7 +120,7 @@ public final class InboundSeek {
 
     private List<Move> move(StoredPositions positions, Target target, boolean dryRun) throws SQLException {
         SenderTopic topic = target.topic();
-        Map<Integer, Position> own = topic.own(dryRun ? positions.read(topic.name()) : positions.lock(topic.name()));
+        Map<Integer, Position> own = topic.own(positions.read(topic.name()));
         List<Move> moves = new ArrayList<>();
         for (TopicPartition partition : topic.partitions()) {
             Optional<Position> stored = Optional.ofNullable(own.get(partition.partition()));

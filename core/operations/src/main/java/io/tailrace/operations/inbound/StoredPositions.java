@@ -44,12 +44,21 @@ final class StoredPositions {
     }
 
     List<Position> read(String topic) throws SQLException {
-        return query(SELECT, topic);
+        return Sql.list(
+                connection,
+                SELECT.formatted(table),
+                row -> new Position(
+                        row.getInt(1),
+                        row.getString(2),
+                        row.getLong(3),
+                        row.getBoolean(4),
+                        Optional.ofNullable(row.getString(5)), Optional.ofNullable(row.getString(6))),
+                topic);
     }
 
-    /** Waits for a batch that is being stored. Locks in the order in which the receiver does. */
-    List<Position> lock(String topic) throws SQLException {
-        return query(SELECT + " FOR UPDATE", topic);
+    /** Waits for a batch that is being stored. Locks on rows could deadlock with it, because it takes them in any order. */
+    void lock() throws SQLException {
+        Sql.run(connection, "LOCK TABLE %s IN EXCLUSIVE MODE".formatted(table));
     }
 
     void write(String inbound, TopicPartition partition, String topicId, long offset, boolean isAdded) throws SQLException {
@@ -59,18 +68,5 @@ final class StoredPositions {
     /** Removes the partitions that only a former topic of this name had. */
     void removeFormer(String topic, String topicId) throws SQLException {
         Sql.run(connection, "DELETE FROM %s WHERE topic = ? AND topic_id <> ?".formatted(table), topic, topicId);
-    }
-
-    private List<Position> query(String sql, String topic) throws SQLException {
-        return Sql.list(
-                connection,
-                sql.formatted(table),
-                row -> new Position(
-                        row.getInt(1),
-                        row.getString(2),
-                        row.getLong(3),
-                        row.getBoolean(4),
-                        Optional.ofNullable(row.getString(5)), Optional.ofNullable(row.getString(6))),
-                topic);
     }
 }
