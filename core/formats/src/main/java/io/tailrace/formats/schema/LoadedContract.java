@@ -1,0 +1,51 @@
+package io.tailrace.formats.schema;
+
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.format.Contract;
+import io.tailrace.contract.format.Violation;
+import io.tailrace.contract.record.Bytes;
+import java.util.List;
+
+/** A contract with its compiled schema. Every {@link Contract} that this module returns is one. Thread-safe. */
+public record LoadedContract(String name, int version, String file, Format format, Compiled compiled)
+        implements Contract {
+
+    @Override
+    public String recordName() {
+        return compiled.recordName().isEmpty() ? name : compiled.recordName();
+    }
+
+    @Override
+    public String fingerprint() {
+        return compiled.fingerprint();
+    }
+
+    @Override
+    public String contentType() {
+        return format.contentType();
+    }
+
+    @Override
+    public List<String> secretPaths() {
+        return compiled.secretPaths();
+    }
+
+    @Override
+    public Checked check(Bytes json) {
+        try {
+            return compiled.check(StrictJson.parse(json), json);
+        } catch (StrictJson.MalformedException e) {
+            return Checked.violates(List.of(e.violation()));
+        } catch (RuntimeException | StackOverflowError e) {
+            // One row must not stop a router. A library's message may quote the payload, so only the class is named.
+            return Checked.violates(
+                    Violation.ROOT,
+                    "a payload that can be checked; the check ended with " + e.getClass().getSimpleName());
+        }
+    }
+
+    @Override
+    public String toString() {
+        return file;
+    }
+}
