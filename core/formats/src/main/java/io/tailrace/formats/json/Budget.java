@@ -1,0 +1,66 @@
+package io.tailrace.formats.json;
+
+/**
+ * The work that the check of one payload may do, because alternatives and patterns can take exponential time. It counts
+ * steps, not time, so that a payload gets the same verdict everywhere. Belongs to the thread that checks.
+ */
+final class Budget implements AutoCloseable {
+
+    /** About twenty for each value of the largest payload. */
+    private static final long STEPS = 10_000_000;
+
+    /** Reading this many characters counts as one step. */
+    private static final int CHARACTERS_PER_STEP = 16;
+
+    /** Of characters times instructions, which is the most that the linear matcher can need. */
+    private static final long LINEAR_MATCHING = 20_000_000;
+
+    /** The validator gives a pattern no context. */
+    private static final ThreadLocal<Budget> CURRENT = new ThreadLocal<>();
+
+    private long characters = STEPS * CHARACTERS_PER_STEP;
+    private long linearMatching = LINEAR_MATCHING;
+
+    private Budget() {}
+
+    /** Ends a check. */
+    static final class ExhaustedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        ExhaustedException() {
+            super(null, null, false, false);
+        }
+    }
+
+    static Budget open() {
+        Budget budget = new Budget();
+        CURRENT.set(budget);
+        return budget;
+    }
+
+    static Budget current() {
+        return CURRENT.get();
+    }
+
+    void spend(long steps) {
+        read(steps * CHARACTERS_PER_STEP);
+    }
+
+    void read(long count) {
+        characters -= count;
+        if (characters < 0) {
+            throw new ExhaustedException();
+        }
+    }
+
+    boolean affordsLinearMatch(long cost) {
+        boolean affords = cost <= linearMatching;
+        linearMatching -= affords ? cost : 0;
+        return affords;
+    }
+
+    @Override
+    public void close() {
+        CURRENT.remove();
+    }
+}
