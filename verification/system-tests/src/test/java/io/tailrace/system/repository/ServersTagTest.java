@@ -34,6 +34,7 @@ class ServersTagTest {
             "BrokerProcess",
             "ChildJvm",
             "JavaProcess",
+            "RegistryServer",
             "EngineProof",
             "RouterProof",
             "CommandsProof",
