@@ -66,6 +66,12 @@
     </dependency>
     <dependency>
       <groupId>com.squareup.wire</groupId>
+      <artifactId>wire-runtime-jvm</artifactId>
+      <version>7.2.2</version>
+    </dependency>
+    <!-- Only its parser of .proto text is used, which needs neither Guava nor the code generators. -->
+    <dependency>
+      <groupId>com.squareup.wire</groupId>
       <artifactId>wire-schema-jvm</artifactId>
       <version>7.2.2</version>
       <exclusions>
@@ -86,6 +92,12 @@
           <artifactId>kotlinpoet-jvm</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+      <version>4.36.2</version>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>

@@ -1,0 +1,325 @@
+package io.tailrace.formats.proto;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.Value;
+import com.google.protobuf.WireFormat;
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.formats.schema.Walk;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks one payload by encoding it, so that the two cannot disagree. It takes Protobuf's JSON mapping without the
+ * coercions that the libraries add, and writes the bytes that generated code would. Single-use.
+ */
+final class ProtoEncoder {
+
+    /** Protobuf's readers refuse more. One level of JSON in a Struct takes three. */
+    private static final int MAX_NESTED_MESSAGES = 100;
+
+    /** One spelling for each number, so that two keys of an object cannot mean the same entry. */
+    private static final Pattern INTEGER_KEY = Pattern.compile("0|-?[1-9][0-9]{0,19}");
+
+    private static final Comparator<Member> BY_NUMBER =
+            Comparator.comparingInt(member -> member.field().getNumber());
+
+    private final MessageTypes types;
+    private final boolean hasSecrets;
+    private final Walk walk = new Walk();
+    private final WireBuffer out = new WireBuffer();
+    private int depth;
+
+    private record Member(FieldDescriptor field, String name, JsonNode value) {}
+
+    ProtoEncoder(MessageTypes types, boolean hasSecrets) {
+        this.types = types;
+        this.hasSecrets = hasSecrets;
+    }
+
+    /** @param type a message at the top of its file */
+    Checked encode(Descriptor type, JsonNode payload) {
+        // Confluent's message indexes: their count, then each. A single zero stands for the first message.
+        if (type.getIndex() > 0) {
+            out.varint(CodedOutputStream.encodeZigZag64(1));
+        }
+        out.varint(CodedOutputStream.encodeZigZag64(type.getIndex()));
+        message(type, payload);
+        return walk.count() == 0 ? Checked.fits(Bytes.of(out.toArray())) : Checked.violates(walk.violations());
+    }
+
+    private void message(Descriptor type, JsonNode node) {
+        Shape shape = types.shape(type);
+        String text = node.isTextual() ? node.textValue() : "";
+        switch (shape.form()) {
+            case OBJECT -> object(shape, node, false);
+            case UNWRAPPED -> field(shape.fields().get(0), node);
+            case VALUE -> field(type.findFieldByNumber(kindOf(node)), node);
+            case TIMESTAMP -> time(TextForms.parseTimestamp(text), "a time in RFC 3339, with its offset");
+            case DURATION -> time(TextForms.parseDuration(text), "a duration in seconds, such as \"1.5s\"");
+            case FIELD_MASK -> fieldMask(node);
+            case ANY -> any(node);
+        }
+    }
+
+    private void object(Shape shape, JsonNode node, boolean isInAny) {
+        if (!node.isObject()) {
+            walk.expected("an object");
+            return;
+        }
+        Set<OneofDescriptor> chosen = new HashSet<>();
+        FieldDescriptor previous = null;
+        for (Member member : members(shape, node, isInAny)) {
+            FieldDescriptor field = member.field();
+            OneofDescriptor oneOf = field.getRealContainingOneof();
+            walk.enter(member.name());
+            if (field.equals(previous)) {
+                walk.expected("only one of %s and %s".formatted(field.getName(), field.getJsonName()));
+            } else if (isSet(field, member.value())) {
+                if (oneOf != null && !chosen.add(oneOf)) {
+                    walk.expected("only one field of oneof " + oneOf.getName());
+                }
+                field(field, member.value());
+            }
+            walk.leave();
+            previous = field;
+        }
+        for (int i = 0; i < shape.required().size() && !walk.isFull(); i++) {
+            FieldDescriptor field = shape.required().get(i);
+            if (!isSet(field, node.get(field.getName())) && !isSet(field, node.get(shape.nameOf(field)))) {
+                walk.enter(shape.nameOf(field));
+                walk.expected("a value, because the field is required");
+                walk.leave();
+            }
+        }
+    }
+
+    private List<Member> members(Shape shape, JsonNode object, boolean isInAny) {
+        List<Member> members = new ArrayList<>(object.size());
+        for (Map.Entry<String, JsonNode> entry : object.properties()) {
+            FieldDescriptor field = shape.byName().get(entry.getKey());
+            if (isInAny && entry.getKey().equals(MessageTypes.TYPE_MEMBER)) {
+                continue;
+            }
+            if (field == null) {
+                walk.unknownField(entry.getKey(), hasSecrets);
+            } else {
+                members.add(new Member(field, entry.getKey(), entry.getValue()));
+            }
+        }
+        members.sort(BY_NUMBER);
+        return members;
+    }
+
+    /** Null leaves a field unset, unless its type can hold null. */
+    private static boolean isSet(FieldDescriptor field, @Nullable JsonNode node) {
+        if (node == null || !node.isNull()) {
+            return node != null;
+        }
+        return !field.isRepeated()
+                && (MessageTypes.isNullValue(field)
+                        || (MessageTypes.isMessage(field) && field.getMessageType().equals(Value.getDescriptor())));
+    }
+
+    private void field(FieldDescriptor field, JsonNode node) {
+        if (field.isMapField()) {
+            map(field, node);
+        } else if (field.isRepeated()) {
+            list(field, node);
+        } else {
+            value(field, node, field.hasPresence());
+        }
+    }
+
+    private void list(FieldDescriptor field, JsonNode node) {
+        if (!node.isArray()) {
+            walk.expected("an array");
+            return;
+        }
+        boolean isPacked = field.isPacked() && !node.isEmpty();
+        int start = isPacked ? out.begin(field.getNumber()) : 0;
+        for (int i = 0; i < node.size() && !walk.isFull(); i++) {
+            walk.enter(i);
+            if (isPacked) {
+                out.number(field.getLiteType().getWireType(), bits(field, node.get(i)));
+            } else {
+                value(field, node.get(i), true);
+            }
+            walk.leave();
+        }
+        if (isPacked) {
+            out.end(start);
+        }
+    }
+
+    private void map(FieldDescriptor field, JsonNode node) {
+        if (!node.isObject()) {
+            walk.expected("an object");
+            return;
+        }
+        FieldDescriptor keyField = MessageTypes.keyOf(field);
+        if (node.isEmpty() || !descend()) {
+            return;
+        }
+        for (Map.Entry<String, JsonNode> entry : node.properties()) {
+            if (walk.isFull()) {
+                break;
+            }
+            walk.enterKey();
+            int start = out.begin(field.getNumber());
+            JsonNode key = key(keyField, entry.getKey());
+            if (key == null) {
+                walk.expected("a key of type " + Scalars.expectation(keyField));
+            } else {
+                value(keyField, key, true);
+            }
+            value(MessageTypes.valueOf(field), entry.getValue(), true);
+            out.end(start);
+            walk.leave();
+        }
+        depth--;
+    }
+
+    private static @Nullable JsonNode key(FieldDescriptor field, String name) {
+        JsonNode text = TextNode.valueOf(name);
+        return switch (field.getType()) {
+            case STRING -> text;
+            case BOOL -> name.equals("true") || name.equals("false") ? BooleanNode.valueOf(name.equals("true")) : null;
+            default ->
+                INTEGER_KEY.matcher(name).matches() && Scalars.bits(field, text).isPresent() ? text : null;
+        };
+    }
+
+    /** @param keepsDefault whether zero and the empty string are written too */
+    private void value(FieldDescriptor field, JsonNode node, boolean keepsDefault) {
+        int wireType = field.getLiteType().getWireType();
+        if (MessageTypes.isMessage(field)) {
+            nested(field, node);
+        } else if (wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+            byte[] bytes = Scalars.bytes(field, node);
+            if (bytes == null) {
+                walk.expected(Scalars.expectation(field));
+            } else if (keepsDefault || bytes.length > 0) {
+                out.delimited(field.getNumber(), bytes);
+            }
+        } else {
+            long bits = bits(field, node);
+            if (keepsDefault || bits != 0) {
+                out.tag(field.getNumber(), wireType);
+                out.number(wireType, bits);
+            }
+        }
+    }
+
+    private long bits(FieldDescriptor field, JsonNode node) {
+        OptionalLong bits = Scalars.bits(field, node);
+        if (bits.isEmpty()) {
+            walk.expected(Scalars.expectation(field));
+        }
+        return bits.orElse(0);
+    }
+
+    private void nested(FieldDescriptor field, JsonNode node) {
+        if (!descend()) {
+            return;
+        }
+        if (field.getType() == FieldDescriptor.Type.GROUP) {
+            out.tag(field.getNumber(), WireFormat.WIRETYPE_START_GROUP);
+            message(field.getMessageType(), node);
+            out.tag(field.getNumber(), WireFormat.WIRETYPE_END_GROUP);
+        } else {
+            int start = out.begin(field.getNumber());
+            message(field.getMessageType(), node);
+            out.end(start);
+        }
+        depth--;
+    }
+
+    private boolean descend() {
+        if (depth == MAX_NESTED_MESSAGES) {
+            walk.expected("at most " + MAX_NESTED_MESSAGES + " nested messages");
+            return false;
+        }
+        depth++;
+        return true;
+    }
+
+    private static int kindOf(JsonNode node) {
+        return switch (node.getNodeType()) {
+            case NUMBER -> Value.NUMBER_VALUE_FIELD_NUMBER;
+            case STRING -> Value.STRING_VALUE_FIELD_NUMBER;
+            case BOOLEAN -> Value.BOOL_VALUE_FIELD_NUMBER;
+            case OBJECT -> Value.STRUCT_VALUE_FIELD_NUMBER;
+            case ARRAY -> Value.LIST_VALUE_FIELD_NUMBER;
+            default -> Value.NULL_VALUE_FIELD_NUMBER;
+        };
+    }
+
+    private void time(TextForms.@Nullable Time time, String expectation) {
+        if (time == null) {
+            walk.expected(expectation);
+            return;
+        }
+        if (time.seconds() != 0) {
+            out.tag(1, WireFormat.WIRETYPE_VARINT);
+            out.varint(time.seconds());
+        }
+        if (time.nanos() != 0) {
+            out.tag(2, WireFormat.WIRETYPE_VARINT);
+            out.varint(time.nanos());
+        }
+    }
+
+    private void fieldMask(JsonNode node) {
+        List<String> paths = node.isTextual() ? TextForms.parseFieldMask(node.textValue()) : null;
+        if (paths == null) {
+            walk.expected("a field mask, such as \"user.displayName,photo\"");
+        } else {
+            paths.forEach(path -> out.delimited(1, path.getBytes(StandardCharsets.UTF_8)));
+        }
+    }
+
+    private void any(JsonNode node) {
+        if (node.isObject() && node.isEmpty()) {
+            return;
+        }
+        String url = node.path(MessageTypes.TYPE_MEMBER).asText();
+        Descriptor type = types.ofUrl(url);
+        if (type == null) {
+            walk.expected("an object whose @type ends in / and a message that the contract declares or imports");
+            return;
+        }
+        out.delimited(1, url.getBytes(StandardCharsets.UTF_8));
+        int before = out.size();
+        int start = out.begin(2);
+        Shape shape = types.shape(type);
+        if (shape.form() == Shape.Form.OBJECT) {
+            object(shape, node, true);
+        } else if (node.size() == 2 && node.has("value")) {
+            walk.enter("value");
+            message(type, node.get("value"));
+            walk.leave();
+        } else {
+            walk.expected("only @type and value, for a well-known type");
+        }
+        if (out.size() == start) {
+            out.truncate(before);
+        } else {
+            out.end(start);
+        }
+    }
+}

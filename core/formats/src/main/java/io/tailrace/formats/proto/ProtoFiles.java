@@ -1,0 +1,151 @@
+package io.tailrace.formats.proto;
+
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.Descriptors.DescriptorValidationException;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tailrace.contract.format.InvalidContractException;
+import io.tailrace.formats.schema.Compiled.Source;
+import io.tailrace.formats.schema.Limits;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Follows the imports of one file, and links them all. Not thread-safe. */
+final class ProtoFiles {
+
+    /** Some clients register a file's descriptor in base64, and some registries return it like that. */
+    private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++={0,2}");
+
+    private final Map<String, String> texts;
+    private final boolean isContract;
+    private final Map<String, Linked> linked = new HashMap<>();
+    private final Set<String> importing = new LinkedHashSet<>();
+    private long bytes;
+
+    /** @param source null for a file that registries have built in */
+    record Linked(FileDescriptor file, @Nullable Source source) {}
+
+    /** @param isContract false for a registry's schema, whose harmless mistakes nobody here could mend */
+    ProtoFiles(Map<String, String> texts, boolean isContract) {
+        this.texts = texts;
+        this.isContract = isContract;
+    }
+
+    Linked link(String root) throws InvalidContractException {
+        String text = texts.get(root);
+        if (text == null) {
+            throw new InvalidContractException(root + ": does not exist");
+        }
+        return link(root, text);
+    }
+
+    private Linked link(String name, String text) throws InvalidContractException {
+        enter(name, text);
+        FileDescriptorProto parsed = parse(name, text);
+        FileDescriptorProto.Builder file = parsed.toBuilder()
+                .setName(name)
+                .clearDependency()
+                .clearPublicDependency()
+                .clearWeakDependency()
+                .clearService()
+                .clearExtension();
+        List<FileDescriptor> imports = new ArrayList<>();
+        List<Source> references = new ArrayList<>();
+        List<String> missing = new ArrayList<>();
+        for (int i = 0; i < parsed.getDependencyCount(); i++) {
+            Linked imported = imported(parsed.getDependency(i));
+            if (imported == null) {
+                // Files that only declare options, such as validate.proto, are seldom kept beside one's own.
+                missing.add(parsed.getDependency(i));
+                continue;
+            }
+            if (parsed.getPublicDependencyList().contains(i)) {
+                file.addPublicDependency(imports.size());
+            }
+            file.addDependency(parsed.getDependency(i));
+            imports.add(imported.file());
+            Source source = imported.source();
+            if (source != null && references.stream().noneMatch(each -> each.name().equals(source.name()))) {
+                references.add(source);
+            }
+        }
+        importing.remove(name);
+        return new Linked(build(file.build(), imports, missing), new Source(name, text, List.copyOf(references)));
+    }
+
+    private void enter(String name, String text) throws InvalidContractException {
+        if (!importing.add(name)) {
+            throw new InvalidContractException("%s: imports itself through %s; move the shared messages to another file"
+                    .formatted(name, String.join(", ", importing)));
+        }
+        String root = importing.iterator().next();
+        if (importing.size() > Limits.DEPTH) {
+            throw new InvalidContractException(
+                    "%s: its imports are more than %d files deep; merge some".formatted(root, Limits.DEPTH));
+        }
+        bytes += text.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > Limits.SCHEMA_BYTES) {
+            throw new InvalidContractException("%s: has more than %d bytes with its imports; import only what it uses"
+                    .formatted(root, Limits.SCHEMA_BYTES));
+        }
+    }
+
+    private @Nullable Linked imported(String name) throws InvalidContractException {
+        Linked file = linked.get(name);
+        if (file != null) {
+            return file;
+        }
+        FileDescriptor wellKnown = BundledFiles.wellKnown(name);
+        String own = texts.get(name);
+        String common = BundledFiles.common(name);
+        if (wellKnown != null) {
+            file = new Linked(wellKnown, null);
+        } else if (own != null) {
+            file = link(name, own);
+        } else if (common != null) {
+            file = new Linked(link(name, common).file(), null);
+        } else {
+            return null;
+        }
+        linked.put(name, file);
+        return file;
+    }
+
+    private FileDescriptorProto parse(String name, String text) throws InvalidContractException {
+        if (!isContract && BASE64.matcher(text).matches()) {
+            try {
+                return FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text));
+            } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+                throw new InvalidContractException(name + ": is neither .proto text nor a file's descriptor");
+            }
+        }
+        FileMapper mapper = new FileMapper(ProtoText.parse(name, text));
+        FileDescriptorProto file = mapper.map();
+        if (isContract && !mapper.mistakes().isEmpty()) {
+            throw new InvalidContractException(mapper.mistakes());
+        }
+        return file;
+    }
+
+    private static FileDescriptor build(FileDescriptorProto file, List<FileDescriptor> imports, List<String> missing)
+            throws InvalidContractException {
+        try {
+            return FileDescriptor.buildFrom(file, imports.toArray(FileDescriptor[]::new));
+        } catch (DescriptorValidationException | RuntimeException e) {
+            String problem = file.getName() + ": " + e.getMessage();
+            throw new InvalidContractException(
+                    missing.isEmpty() || !problem.contains("is not defined")
+                            ? problem
+                            : "%s Add what it imports, under the same path within the directory: %s"
+                                    .formatted(problem, String.join(", ", missing)));
+        }
+    }
+}

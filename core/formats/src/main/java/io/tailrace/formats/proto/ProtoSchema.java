@@ -1,0 +1,100 @@
+package io.tailrace.formats.proto;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.format.Decoded;
+import io.tailrace.contract.format.Violation;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.formats.schema.Compiled;
+import io.tailrace.formats.schema.Fingerprints;
+import io.tailrace.formats.schema.SecretFinder;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A linked {@code .proto} file. It encodes one of its messages, and decodes whichever a record names. Immutable. */
+final class ProtoSchema implements Compiled {
+
+    private final FileDescriptor file;
+    private final Source source;
+    private final MessageTypes types;
+    private final @Nullable Descriptor message;
+    private final List<String> secretPaths;
+    private final String fingerprint;
+
+    /** @param message null for a registry's file that declares none */
+    ProtoSchema(ProtoFiles.Linked linked, MessageTypes types, @Nullable Descriptor message) {
+        this.file = linked.file();
+        this.source = Objects.requireNonNull(linked.source());
+        this.types = types;
+        this.message = message;
+        this.secretPaths = message == null
+                ? List.of()
+                : SecretFinder.<Object>find(message, (element, node) -> describe(types, element, node));
+        this.fingerprint = Fingerprints.of(ProtoFingerprint.describe(file, types));
+    }
+
+    @Override
+    public Checked check(JsonNode tree, Bytes json) {
+        return message == null
+                ? Checked.violates(Violation.ROOT, "a schema that declares a message")
+                : new ProtoEncoder(types, !secretPaths.isEmpty()).encode(message, tree);
+    }
+
+    @Override
+    public Decoded decode(Bytes body) {
+        return ProtoDecoder.decode(file, types, body);
+    }
+
+    @Override
+    public List<String> secretPaths() {
+        return secretPaths;
+    }
+
+    @Override
+    public String recordName() {
+        return message == null ? "" : message.getFullName();
+    }
+
+    @Override
+    public String fingerprint() {
+        return fingerprint;
+    }
+
+    @Override
+    public Source source() {
+        return source;
+    }
+
+    /** @param element a message or a field */
+    private static void describe(MessageTypes types, Object element, SecretFinder.Node<Object> node) {
+        if (element instanceof FieldDescriptor field) {
+            describe(field, node);
+        } else if (element instanceof Descriptor type && types.shape(type).form() == Shape.Form.ANY) {
+            types.all().forEach(node::somewhere);
+        } else if (element instanceof Descriptor type) {
+            for (FieldDescriptor field : type.getFields()) {
+                node.field(field.getName(), field);
+                if (!field.getJsonName().equals(field.getName())) {
+                    node.field(field.getJsonName(), field);
+                }
+            }
+        }
+    }
+
+    private static void describe(FieldDescriptor field, SecretFinder.Node<Object> node) {
+        if (field.getOptions().getDebugRedact()) {
+            node.secret();
+        } else if (field.isMapField()) {
+            node.somewhere(MessageTypes.keyOf(field));
+            node.values(MessageTypes.valueOf(field));
+        } else if (MessageTypes.isMessage(field) && field.isRepeated()) {
+            node.elements(field.getMessageType());
+        } else if (MessageTypes.isMessage(field)) {
+            node.same(field.getMessageType());
+        }
+    }
+}

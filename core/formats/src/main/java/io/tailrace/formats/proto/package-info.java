@@ -1,0 +1,5 @@
+/** Protobuf: turns {@code .proto} text into descriptors, and converts between JSON and the binary encoding. */
+@NullMarked
+package io.tailrace.formats.proto;
+
+import org.jspecify.annotations.NullMarked;
