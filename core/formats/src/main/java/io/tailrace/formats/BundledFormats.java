@@ -7,7 +7,10 @@ import io.tailrace.contract.format.Registry;
 import io.tailrace.contract.format.RegistrySettings;
 import io.tailrace.contract.format.SchemaStore;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.formats.avro.AvroFormat;
 import io.tailrace.formats.json.JsonSchemaFormat;
+import io.tailrace.formats.proto.ProtoFormat;
+import io.tailrace.formats.registry.HttpRegistry;
 import io.tailrace.formats.schema.Format;
 import java.time.Clock;
 import java.util.List;
@@ -23,10 +26,10 @@ public final class BundledFormats implements Formats {
 
     @Override
     public Registry registry(RegistrySettings settings, SchemaStore store, Clock clock) {
-        throw new UnsupportedOperationException();
+        return new HttpRegistry(settings, store, clock, formats());
     }
 
     private static List<Format> formats() {
-        return List.of(new JsonSchemaFormat());
+        return List.of(new JsonSchemaFormat(), new AvroFormat(), new ProtoFormat());
     }
 }
