@@ -23,7 +23,7 @@ record FileName(String path, @Nullable Format format) {
     private static final Pattern VERSIONED = Pattern.compile("(.+?\\.v[1-9][0-9]*)[. ].*");
 
     /** A name with a dot, and something like a version. */
-    private static final Pattern LOOSELY_VERSIONED = Pattern.compile("(.+\\..+?)(?:[._ -][vV]|\\.)0*([0-9]+)[0-9.]*");
+    private static final Pattern LOOSELY_VERSIONED = Pattern.compile("([^.]+\\..+?)(?:[._ -][vV]|\\.)0*([0-9]+)[0-9.]*");
 
     private static final String JSON = ".json";
 
@@ -85,7 +85,7 @@ record FileName(String path, @Nullable Format format) {
         Matcher loose = LOOSELY_VERSIONED.matcher(stem());
         boolean hasVersion = loose.matches();
         String event = hasVersion ? loose.group(1) : stem();
-        if (!event.contains(".") && !stem().matches(".*\\.[vV][0-9]+")) {
+        if (!event.contains(".")) {
             return Optional.empty();
         }
         String version = hasVersion && !loose.group(2).equals("0") ? loose.group(2) : "1";

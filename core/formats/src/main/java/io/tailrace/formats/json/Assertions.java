@@ -14,9 +14,10 @@ import java.math.BigDecimal;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /**
  * The keywords that replace the validator's own. Those compare {@code 1.0} and {@code 1} as different within objects,
@@ -33,6 +34,9 @@ final class Assertions {
     /** Stands for {@code format}, which the validator lets nothing replace. */
     static final String FORMAT = "x-format";
 
+    /** What a string must contain: {@code JSON}, {@code base64} or {@code JSON in base64}. */
+    static final String CONTENT = "x-content";
+
     /** Schemas that are applied within each other; far below what overflows a thread's stack. */
     private static final int MAX_NESTING = 700;
 
@@ -43,18 +47,19 @@ final class Assertions {
 
     static List<Keyword> keywords() {
         return List.of(
-                new Assertion(STEPS, (weight, schema) -> pay(weight.intValue())),
-                new Assertion(NO_FRACTION, (value, schema) -> (execution, node) -> !node.isFloatingPointNumber()),
+                new Assertion(STEPS, weight -> pay(weight.intValue())),
+                new Assertion(NO_FRACTION, value -> (execution, node) -> !node.isFloatingPointNumber()),
                 bound("minimum", order -> order >= 0),
                 bound("maximum", order -> order <= 0),
                 bound("exclusiveMinimum", order -> order > 0),
                 bound("exclusiveMaximum", order -> order < 0),
-                new Assertion("multipleOf", (value, schema) -> multipleOf(value.decimalValue())),
-                new Assertion("enum", (values, schema) -> oneOf(values)),
-                new Assertion("const", (value, schema) -> oneOf(List.of(value))),
-                new Assertion("uniqueItems", (value, schema) -> (execution, node) -> !value.booleanValue() || isUnique(node)),
-                new Assertion("pattern", (value, schema) -> pattern(Regex.compile(value.textValue()))),
-                new Assertion(FORMAT, (value, schema) -> format(TextFormats.of(value.textValue(), schema))));
+                new Assertion("multipleOf", value -> multipleOf(value.decimalValue())),
+                new Assertion("enum", Assertions::oneOf),
+                new Assertion("const", value -> oneOf(List.of(value))),
+                new Assertion("uniqueItems", value -> (execution, node) -> !value.booleanValue() || isUnique(node)),
+                new Assertion("pattern", value -> pattern(Regex.compile(value.textValue()))),
+                new Assertion(CONTENT, value -> format(text -> TextFormats.contains(text, value.textValue()))),
+                new Assertion(FORMAT, value -> format(TextFormats.of(value.textValue()))));
     }
 
     /** Records that a value fails a keyword. {@link Expectations} words it. */
@@ -79,7 +84,7 @@ final class Assertions {
     }
 
     private static Keyword bound(String name, IntPredicate accepts) {
-        return new Assertion(name, (value, schema) -> {
+        return new Assertion(name, value -> {
             BigDecimal bound = value.decimalValue();
             return (execution, node) ->
                     !node.isNumber() || accepts.test(node.decimalValue().compareTo(bound));
@@ -141,11 +146,11 @@ final class Assertions {
         return (execution, node) -> !node.isTextual() || regex.matches(node.textValue());
     }
 
-    private static Test format(BiPredicate<ExecutionContext, String> format) {
-        return (execution, node) -> !node.isTextual() || format.test(execution, node.textValue());
+    private static Test format(Predicate<String> format) {
+        return (execution, node) -> !node.isTextual() || format.test(node.textValue());
     }
 
-    private record Assertion(String name, BiFunction<JsonNode, SchemaContext, Test> compile) implements Keyword {
+    private record Assertion(String name, Function<JsonNode, Test> compile) implements Keyword {
 
         @Override
         public String getValue() {
@@ -154,7 +159,7 @@ final class Assertions {
 
         @Override
         public KeywordValidator newValidator(SchemaLocation location, JsonNode value, Schema parent, SchemaContext schema) {
-            Test test = compile.apply(value, schema);
+            Test test = compile.apply(value);
             return new AbstractKeywordValidator(this, value, location) {
                 @Override
                 public void validate(ExecutionContext execution, JsonNode node, JsonNode root, NodePath place) {

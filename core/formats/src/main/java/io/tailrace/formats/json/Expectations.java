@@ -83,6 +83,7 @@ record Expectations(Set<String> fieldNames, boolean hasSecrets) {
             case "maxProperties" -> "at most " + count(value, "field");
             case "pattern" -> "text that matches " + quote(value.asText());
             case Assertions.FORMAT -> "the format " + value.asText();
+            case Assertions.CONTENT -> "text that contains " + value.asText();
             case "uniqueItems" -> "elements that all differ";
             case "items", "unevaluatedItems" -> "no further elements";
             case "contains", "minContains", "maxContains" -> "the allowed number of elements that fit \"contains\"";

@@ -124,6 +124,9 @@ final class Linker {
                 all.addObject().put("$ref", reference);
             }
         }
+        if (schema.resource.draft == Draft.V7 && !schema.isOnlyReference()) {
+            putContent(copy, schema.node);
+        }
         if (schema.node.path(SecretMarker.NAME).booleanValue()) {
             copy.put(SecretMarker.NAME, true);
         } else if (schema.isOnlyReference() && hasSecretBesideReference(schema.node)) {
@@ -131,6 +134,17 @@ final class Linker {
                     "before draft 2019-09, what stands beside \"$ref\" has no effect, and here it marks a secret; put both into \"allOf\""));
         }
         return copy;
+    }
+
+    /** Only draft 7 has validators check a string's content. */
+    private static void putContent(ObjectNode copy, JsonNode schema) {
+        String encoding = schema.path("contentEncoding").asText();
+        boolean isJson = schema.path("contentMediaType").asText().equals("application/json");
+        if (encoding.equals("base64")) {
+            copy.put(Assertions.CONTENT, isJson ? "JSON in base64" : "base64");
+        } else if (encoding.isEmpty() && isJson) {
+            copy.put(Assertions.CONTENT, "JSON");
+        }
     }
 
     private static boolean hasSecretBesideReference(JsonNode schema) {

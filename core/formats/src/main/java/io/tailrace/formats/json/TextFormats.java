@@ -1,66 +1,154 @@
 package io.tailrace.formats.json;
 
 import com.networknt.schema.ExecutionContext;
-import com.networknt.schema.SchemaContext;
+import com.networknt.schema.format.EmailFormat;
 import com.networknt.schema.format.Format;
-import com.networknt.schema.format.Formats;
+import com.networknt.schema.format.IPv6Format;
+import com.networknt.schema.format.IdnEmailFormat;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.formats.schema.StrictJson;
 import io.tailrace.formats.schema.Times;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** Checks the formats that JSON Schema defines. Any other format, such as {@code int64}, checks nothing. */
+/**
+ * Checks the formats that JSON Schema defines. Any other format, such as {@code int64}, checks nothing. The validator's
+ * own checks are used where they pass the test suite of JSON Schema. The repetitions here are possessive, so that a long
+ * text needs neither backtracking nor a deep stack.
+ */
 final class TextFormats {
 
-    /** More than any standard allows for a host or a mailbox. */
-    private static final int SHORT = 320;
+    /** More than a mailbox or an address can have. The validator's checks need quadratic time. */
+    private static final int MAX_ADDRESS_LENGTH = 320;
 
-    private static final int LONG = 2_000;
-    private static final int UNBOUNDED = Integer.MAX_VALUE;
+    private static final int MAX_REGEX_LENGTH = 2_000;
+    private static final long SECONDS_PER_DAY = Duration.ofDays(1).toSeconds();
 
-    /** The most characters of each, because some of the validator's checks need quadratic time or a deep stack. */
-    private static final Map<String, Integer> MAX_LENGTHS = Map.ofEntries(
-            Map.entry("date-time", SHORT),
-            Map.entry("date", SHORT),
-            Map.entry("time", SHORT),
-            Map.entry("duration", SHORT),
-            Map.entry("email", SHORT),
-            Map.entry("idn-email", SHORT),
-            Map.entry("hostname", SHORT),
-            Map.entry("idn-hostname", SHORT),
-            Map.entry("ipv4", SHORT),
-            Map.entry("ipv6", SHORT),
-            Map.entry("uuid", SHORT),
-            Map.entry("uri", UNBOUNDED),
-            Map.entry("uri-reference", UNBOUNDED),
-            Map.entry("iri", UNBOUNDED),
-            Map.entry("iri-reference", UNBOUNDED),
-            Map.entry("uri-template", LONG),
-            Map.entry("json-pointer", LONG),
-            Map.entry("relative-json-pointer", LONG),
-            Map.entry("regex", LONG));
+    private static final Pattern DATE_TIME = Pattern.compile("(.{17})(\\d\\d)(?:\\.\\d++)?+([Zz+-].{0,5})");
+
+    private static final String DURATION_TIME = "T(?:#H(?:#M(?:#S)?)?|#M(?:#S)?|#S)";
+    private static final String DURATION =
+            "P(?:#W|" + DURATION_TIME + "|(?:#Y(?:#M(?:#D)?)?|#M(?:#D)?|#D)(?:" + DURATION_TIME + ")?)";
+
+    private static final String OCTET = "(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
+    private static final String POINTER = "(?:/(?:[^/~]|~[01])*+)*+";
+    private static final String ESCAPE = "%\\p{XDigit}{2}";
+    private static final String NAME_PART = "(?:\\w|" + ESCAPE + ")++";
+    private static final String VARIABLE = NAME_PART + "(?:\\." + NAME_PART + ")*+(?::[1-9]\\d{0,3}|\\*)?";
+    private static final String TEMPLATE = "(?:[^\\p{Cc} \"%<>\\\\^`{|}]|" + ESCAPE + "|\\{[+#./;?&=,!@|]?" + VARIABLE
+            + "(?:," + VARIABLE + ")*+})*+";
+
+    private static final Pattern NON_ASCII_BEFORE_DOMAIN = Pattern.compile("[^\\p{ASCII}](?=.*@)", Pattern.DOTALL);
+
+    private static final Predicate<String> IPV6 = ofValidator(new IPv6Format());
+
+    private static final Map<String, Predicate<String>> ALL = Map.ofEntries(
+            Map.entry("date-time", TextFormats::isDateTime),
+            Map.entry("date", text -> Times.date(text) != null),
+            Map.entry("time", text -> isDateTime("2000-01-01T" + text)),
+            Map.entry("duration", matches(DURATION.replace("#", "\\d++"))),
+            Map.entry("email", ofValidator(new EmailFormat())),
+            Map.entry("idn-email", idnEmail()),
+            Map.entry("hostname", HostNames::isAscii),
+            Map.entry("idn-hostname", HostNames::isInternational),
+            Map.entry("ipv4", matches(OCTET + "(?:\\." + OCTET + "){3}")),
+            Map.entry("ipv6", IPV6),
+            Map.entry("uuid", matches("\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")),
+            Map.entry("uri", uri(false, true)),
+            Map.entry("uri-reference", uri(false, false)),
+            Map.entry("iri", uri(true, true)),
+            Map.entry("iri-reference", uri(true, false)),
+            Map.entry("uri-template", matches(TEMPLATE)),
+            Map.entry("json-pointer", matches(POINTER)),
+            Map.entry("relative-json-pointer", matches("(?:0|[1-9]\\d*+)(?:#|" + POINTER + ")")),
+            Map.entry("regex", text -> text.length() <= MAX_REGEX_LENGTH && Regex.isEcma(text)));
 
     private TextFormats() {}
 
     static Set<String> names() {
-        return MAX_LENGTHS.keySet();
+        return ALL.keySet();
     }
 
-    static BiPredicate<ExecutionContext, String> of(String name, SchemaContext schema) {
-        Integer maxLength = MAX_LENGTHS.get(name);
-        if (maxLength == null) {
-            return (execution, text) -> true;
+    static Predicate<String> of(String name) {
+        return ALL.getOrDefault(name, text -> true);
+    }
+
+    /**
+     * Allows line breaks in base64, which PostgreSQL's {@code encode} writes.
+     *
+     * @param content a value of {@link Assertions#CONTENT}
+     */
+    static boolean contains(String text, String content) {
+        Budget.current().read(4L * text.length());
+        try {
+            Bytes bytes = content.endsWith("base64")
+                    ? Bytes.of(Base64.getDecoder().decode(text.replace("\r", "").replace("\n", "")))
+                    : Bytes.utf8(text);
+            if (content.startsWith("JSON")) {
+                StrictJson.parse(bytes);
+            }
+            return true;
+        } catch (IllegalArgumentException | StrictJson.MalformedException e) {
+            return false;
         }
-        Format format = Formats.DEFAULT.stream()
-                .filter(each -> each.getName().equals(name))
-                .findFirst()
-                .orElseThrow();
-        BiPredicate<ExecutionContext, String> check =
-                switch (name) {
-                    case "date" -> (execution, text) -> Times.date(text) != null;
-                    case "regex" -> (execution, text) -> Regex.isEcma(text);
-                    default -> (execution, text) -> format.matches(execution, schema, text);
-                };
-        return (execution, text) -> text.length() <= maxLength && check.test(execution, text);
+    }
+
+    /** Unlike a conversion, the format allows any fraction, and a leap second at the end of a day in UTC. */
+    private static boolean isDateTime(String text) {
+        if (Times.instant(text) != null) {
+            return true;
+        }
+        Matcher parts = DATE_TIME.matcher(text);
+        if (!parts.matches()) {
+            return false;
+        }
+        boolean isLeap = parts.group(2).equals("60");
+        Instant second = Times.instant(parts.group(1) + (isLeap ? "59" : parts.group(2)) + parts.group(3));
+        return second != null && (!isLeap || (second.getEpochSecond() + 1) % SECONDS_PER_DAY == 0);
+    }
+
+    /** RFC 6531 allows every character beyond ASCII before the domain. */
+    private static Predicate<String> idnEmail() {
+        Predicate<String> email = ofValidator(new IdnEmailFormat());
+        return text -> text.length() <= MAX_ADDRESS_LENGTH
+                && email.test(NON_ASCII_BEFORE_DOMAIN.matcher(text).replaceAll("a"));
+    }
+
+    /** The grammar of RFC 3986 and RFC 3987. */
+    private static Predicate<String> uri(boolean isInternational, boolean needsScheme) {
+        String plain = "\\w.~!$&'()*+,;=\\-"
+                + (isInternational ? "\\xA0-\\uD7FF\\uF900-\\uFDCF\\uFDF0-\\uFFEF\\x{10000}-\\x{EFFFD}" : "");
+        String privateUse = isInternational ? "\\uE000-\\uF8FF\\x{F0000}-\\x{10FFFD}" : "";
+        String scheme = "[A-Za-z][A-Za-z0-9+.-]*+:";
+        String host = "(?:\\[(?:[Vv]\\p{XDigit}++\\.[\\w.~!$&'()*+,;=:-]++|(?<ipv6>[\\p{XDigit}:.]++))]|" + anyOf(plain) + ")";
+        String authority = "//(?:" + anyOf(plain + ":") + "@)?" + host + "(?::\\d*+)?(?![^/?#])";
+        Pattern uri = Pattern.compile((needsScheme ? scheme : "(?:" + scheme + "|(?![^/?#:]*+:))")
+                + "(?:" + authority + "|(?!//))" + anyOf(plain + ":@/")
+                + "(?:\\?" + anyOf(plain + privateUse + ":@/?") + ")?"
+                + "(?:#" + anyOf(plain + ":@/?") + ")?");
+        return text -> {
+            Matcher parts = uri.matcher(text);
+            return parts.matches() && (parts.group("ipv6") == null || IPV6.test(parts.group("ipv6")));
+        };
+    }
+
+    private static String anyOf(String characters) {
+        return "(?:[" + characters + "]++|" + ESCAPE + ")*+";
+    }
+
+    private static Predicate<String> matches(String pattern) {
+        return Pattern.compile(pattern).asMatchPredicate();
+    }
+
+    /** These formats do not look at the context. */
+    private static Predicate<String> ofValidator(Format format) {
+        ExecutionContext unused = new ExecutionContext();
+        return text -> text.length() <= MAX_ADDRESS_LENGTH && format.matches(unused, text);
     }
 }

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -32,7 +33,11 @@ public final class SchemaSuite {
 
     private final Map<Outcome, Integer> counts = new EnumMap<>(Outcome.class);
 
-    private SchemaSuite() {}
+    private final Map<String, Bytes> remotes;
+
+    private SchemaSuite(Map<String, Bytes> remotes) {
+        this.remotes = remotes;
+    }
 
     private enum Outcome {
         PASSED,
@@ -52,7 +57,7 @@ public final class SchemaSuite {
                 System.out.println(directoryOf(draft) + ": not in this checkout");
                 continue;
             }
-            SchemaSuite suite = new SchemaSuite();
+            SchemaSuite suite = new SchemaSuite(remotes(Path.of(arguments[0], "remotes"), draft));
             for (Path file : filesIn(directory)) {
                 for (JsonNode group : JSON.readTree(file.toFile())) {
                     suite.run(directory.relativize(file).toString(), group, draft);
@@ -77,10 +82,12 @@ public final class SchemaSuite {
             object.put("$schema", draft.address());
         }
         String name = file + ", " + group.path("description").asText();
+        Map<String, Bytes> files = new HashMap<>(remotes);
+        files.put("a.b.v1.schema.json", Bytes.of(JSON.writeValueAsBytes(schema)));
         Contract contract;
         try {
             contract = Formats.require("the suite")
-                    .load(Map.of("a.b.v1.schema.json", Bytes.of(JSON.writeValueAsBytes(schema))))
+                    .load(files)
                     .all()
                     .get(0);
         } catch (InvalidContractException e) {
@@ -111,6 +118,20 @@ public final class SchemaSuite {
 
     private int count(Outcome outcome) {
         return counts.getOrDefault(outcome, 0);
+    }
+
+    /** Tailrace fetches nothing, so the suite's remote schemas become files that have their addresses as ids. */
+    private static Map<String, Bytes> remotes(Path directory, Draft draft) throws IOException {
+        Map<String, Bytes> remotes = new HashMap<>();
+        for (Path file : Files.isDirectory(directory) ? filesIn(directory) : List.<Path>of()) {
+            String path = directory.relativize(file).toString().replace('\\', '/');
+            ObjectNode schema = (ObjectNode) JSON.readTree(file.toFile());
+            if (!schema.has(draft.idKeyword())) {
+                schema.put(draft.idKeyword(), "http://localhost:1234/" + path);
+            }
+            remotes.put("remotes/" + path, Bytes.of(JSON.writeValueAsBytes(schema)));
+        }
+        return remotes;
     }
 
     private static List<Path> filesIn(Path directory) throws IOException {

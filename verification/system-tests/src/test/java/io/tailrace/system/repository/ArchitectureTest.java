@@ -50,6 +50,7 @@ class ArchitectureTest {
             Map.entry("schema", Set.of("contract")),
             Map.entry("postgres", Set.of("contract")),
             Map.entry("broker", Set.of("contract")),
+            Map.entry("formats", Set.of("contract")),
             Map.entry("engine", Set.of("contract", "schema", "postgres", "broker")),
             Map.entry("router", Set.of("contract", "broker")),
             Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
@@ -212,7 +213,14 @@ class ArchitectureTest {
 
     @Test
     void jacksonStaysOutOfSignaturesAndJackson3IsOptional() {
-        classes().that().arePublic().should(new JacksonSignatures()).check(CLASSES);
+        classes()
+                .that()
+                .arePublic()
+                // Only the formats call each other with trees. The service is the module's one entry.
+                .and()
+                .resideOutsideOfPackage(ROOT + "formats.*..")
+                .should(new JacksonSignatures())
+                .check(CLASSES);
         noClasses()
                 .that()
                 .resideOutsideOfPackages(ROOT + "jackson3..", ROOT + "spring..")
@@ -220,6 +228,23 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAPackage("tools.jackson..")
                 .check(CLASSES);
+    }
+
+    /** An application without contracts has none of these libraries. */
+    @Test
+    void onlyEachFormatUsesItsLibraries() {
+        Map.of(
+                        "formats.json", List.of("com.networknt..", "com.google.re2j.."),
+                        "formats.avro", List.of("org.apache.avro.."),
+                        "formats.proto", List.of("com.google.protobuf..", "com.squareup.wire.."))
+                .forEach((format, libraries) -> noClasses()
+                        .that(inMainCode())
+                        .and()
+                        .resideOutsideOfPackage(ROOT + format + "..")
+                        .should()
+                        .dependOnClassesThat()
+                        .resideInAnyPackage(libraries.toArray(String[]::new))
+                        .check(CLASSES));
     }
 
     /** The proof module is exempt because it runs stock Debezium for comparison. */
