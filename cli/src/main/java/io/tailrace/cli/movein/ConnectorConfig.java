@@ -153,7 +153,7 @@ public final class ConnectorConfig {
         try {
             EventRouterConverter.validate(definition);
         } catch (RuntimeException e) {
-            options.problem("the rows of %s.%s cannot be converted: %s".formatted(schema, table, e.getMessage()));
+            options.problem("the rows of %s.%s cannot be converted: %s".formatted(schema, table, converters.explain(e)));
         }
         options.requireNoProblems();
         return definition;
