@@ -153,7 +153,8 @@ public final class ConnectorConfig {
         try {
             EventRouterConverter.validate(definition);
         } catch (RuntimeException e) {
-            options.problem("the rows of %s.%s cannot be converted: %s".formatted(schema, table, converters.explain(e)));
+            options.problem(
+                    "the rows of %s.%s cannot be converted: %s".formatted(schema, table, converters.explain(e)));
         }
         options.requireNoProblems();
         return definition;

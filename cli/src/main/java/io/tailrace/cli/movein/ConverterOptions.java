@@ -125,11 +125,14 @@ final class ConverterOptions {
     private static String refusal(String key, String given) {
         String why;
         if (!given.matches(REGISTRY)) {
-            why = "Tailrace has the JSON, string and binary converters. Let the application write finished bytes, with BinaryDataConverter";
+            why =
+                    "Tailrace has the JSON, string and binary converters. Let the application write finished bytes, with BinaryDataConverter";
         } else if (key.startsWith(VALUE)) {
-            why = "it derives schemas from the rows and registers them as it goes. Let the application publish to Tailrace's outbox instead, with the subject's schema as the event's contract (contracts.directory) and the topic in contracts.registry.topics. Or let it write finished bytes, with BinaryDataConverter";
+            why =
+                    "it derives schemas from the rows and registers them as it goes. Let the application publish to Tailrace's outbox instead, with the subject's schema as the event's contract (contracts.directory) and the topic in contracts.registry.topics. Or let it write finished bytes, with BinaryDataConverter";
         } else {
-            why = "Tailrace does not encode keys or headers for a schema registry. First change the connector and its consumers to StringConverter; keys then move to other partitions";
+            why =
+                    "Tailrace does not encode keys or headers for a schema registry. First change the connector and its consumers to StringConverter; keys then move to other partitions";
         }
         return "%s=%s cannot be reproduced: %s".formatted(key, given, why);
     }

@@ -99,8 +99,8 @@ class RegistryConvertersTest {
                 "public",
                 "outbox",
                 Stream.of("id", "aggregatetype", "aggregateid", "payload")
-                        .map(name ->
-                                new MovedTable.Column(name, name.equals("payload") ? payloadType : "text", -1, "", true))
+                        .map(name -> new MovedTable.Column(
+                                name, name.equals("payload") ? payloadType : "text", -1, "", true))
                         .toList());
     }
 }

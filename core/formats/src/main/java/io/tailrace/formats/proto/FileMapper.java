@@ -4,7 +4,6 @@ import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Label;
-import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Type;
 import com.google.protobuf.DescriptorProtos.FieldOptions;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.TextFormat;
@@ -128,7 +127,8 @@ final class FileMapper {
         if (field.getTag() > MAX_NUMBER || field.getTag() / 1000 == 19) {
             mistake(
                     field.getLocation(),
-                    "the number of %s must be at most %d, and not 19000 to 19999".formatted(field.getName(), MAX_NUMBER));
+                    "the number of %s must be at most %d, and not 19000 to 19999"
+                            .formatted(field.getName(), MAX_NUMBER));
         }
         field.getOptions().forEach(option -> setOption(mapped, option, field.getLocation()));
         return mapped;
@@ -164,8 +164,9 @@ final class FileMapper {
         }
         DescriptorProto.Builder entry = message.addNestedTypeBuilder().setName(name + "Entry");
         entry.getOptionsBuilder().setMapEntry(true);
-        String[] types =
-                field.getType().substring("map<".length(), field.getType().length() - 1).split(",", 2);
+        String[] types = field.getType()
+                .substring("map<".length(), field.getType().length() - 1)
+                .split(",", 2);
         setType(entry.addFieldBuilder().setName("key").setNumber(1), types[0].strip());
         setType(entry.addFieldBuilder().setName("value").setNumber(2), types[1].strip());
         return entry.getName();
@@ -178,7 +179,7 @@ final class FileMapper {
                 .setName(group.getName().toLowerCase(Locale.ROOT))
                 .setNumber(group.getTag())
                 .setLabel(label(group.getLabel()))
-                .setType(Type.TYPE_GROUP)
+                .setType(FieldDescriptorProto.Type.TYPE_GROUP)
                 .setTypeName(group.getName());
     }
 
@@ -223,7 +224,7 @@ final class FileMapper {
 
     private static void setType(FieldDescriptorProto.Builder field, String type) {
         if (SCALAR.matcher(type).matches()) {
-            field.setType(Type.valueOf("TYPE_" + type.toUpperCase(Locale.ROOT)));
+            field.setType(FieldDescriptorProto.Type.valueOf("TYPE_" + type.toUpperCase(Locale.ROOT)));
         } else {
             field.setTypeName(type);
         }

@@ -48,7 +48,8 @@ final class MessageTypes {
 
     /** Whether the field has the enum whose only value stands for JSON's null. */
     static boolean isNullValue(FieldDescriptor field) {
-        return field.getType() == FieldDescriptor.Type.ENUM && field.getEnumType().equals(NullValue.getDescriptor());
+        return field.getType() == FieldDescriptor.Type.ENUM
+                && field.getEnumType().equals(NullValue.getDescriptor());
     }
 
     static FieldDescriptor keyOf(FieldDescriptor map) {

@@ -68,7 +68,9 @@ final class ProtoDecoder {
     }
 
     private static Descriptor element(List<Descriptor> messages, int index) throws UnreadableException {
-        if (index < 0 || index >= messages.size() || messages.get(index).getOptions().getMapEntry()) {
+        if (index < 0
+                || index >= messages.size()
+                || messages.get(index).getOptions().getMapEntry()) {
             throw new UnreadableException("its message indexes name no message");
         }
         return messages.get(index);
@@ -93,7 +95,8 @@ final class ProtoDecoder {
         }
     }
 
-    private SortedMap<FieldDescriptor, List<Object>> withImplicit(Descriptor type, List<Object> parts) throws IOException {
+    private SortedMap<FieldDescriptor, List<Object>> withImplicit(Descriptor type, List<Object> parts)
+            throws IOException {
         SortedMap<FieldDescriptor, List<Object>> fields = wire.read(type, parts);
         types.shape(type).implicit().forEach(field -> fields.putIfAbsent(field, List.of()));
         return fields;

@@ -132,7 +132,8 @@ final class ProtoEncoder {
         }
         return !field.isRepeated()
                 && (MessageTypes.isNullValue(field)
-                        || (MessageTypes.isMessage(field) && field.getMessageType().equals(Value.getDescriptor())));
+                        || (MessageTypes.isMessage(field)
+                                && field.getMessageType().equals(Value.getDescriptor())));
     }
 
     private void field(FieldDescriptor field, JsonNode node) {

@@ -73,7 +73,8 @@ final class ProtoFiles {
             file.addDependency(parsed.getDependency(i));
             imports.add(imported.file());
             Source source = imported.source();
-            if (source != null && references.stream().noneMatch(each -> each.name().equals(source.name()))) {
+            if (source != null
+                    && references.stream().noneMatch(each -> each.name().equals(source.name()))) {
                 references.add(source);
             }
         }

@@ -131,7 +131,9 @@ final class Scalars {
             return OptionalLong.empty();
         }
         return OptionalLong.of(
-                isFloat ? Float.floatToIntBits((float) value.getAsDouble()) : Double.doubleToLongBits(value.getAsDouble()));
+                isFloat
+                        ? Float.floatToIntBits((float) value.getAsDouble())
+                        : Double.doubleToLongBits(value.getAsDouble()));
     }
 
     private static OptionalLong within(OptionalLong number, long min, long max) {

@@ -15,7 +15,12 @@ import java.util.Map;
  * @param implicit those that have a value even if the body lacks them: lists, maps, and proto3's plain scalars
  * @param byName has each field under its declared name and its JSON name
  */
-record Shape(Form form, List<FieldDescriptor> fields, List<FieldDescriptor> required, List<FieldDescriptor> implicit, Map<String, FieldDescriptor> byName) {
+record Shape(
+        Form form,
+        List<FieldDescriptor> fields,
+        List<FieldDescriptor> required,
+        List<FieldDescriptor> implicit,
+        Map<String, FieldDescriptor> byName) {
 
     /** The well-known types have JSON forms of their own. */
     enum Form {
@@ -37,7 +42,12 @@ record Shape(Form form, List<FieldDescriptor> fields, List<FieldDescriptor> requ
         // proto2 allows fields whose JSON names collide. A declared name always means its own field.
         fields.forEach(field -> byName.put(field.getName(), field));
         fields.forEach(field -> byName.putIfAbsent(field.getJsonName(), field));
-        return new Shape(formOf(type), fields, fields.stream().filter(FieldDescriptor::isRequired).toList(), fields.stream().filter(field -> !field.hasPresence()).toList(), byName);
+        return new Shape(
+                formOf(type),
+                fields,
+                fields.stream().filter(FieldDescriptor::isRequired).toList(),
+                fields.stream().filter(field -> !field.hasPresence()).toList(),
+                byName);
     }
 
     /** Returns the name under which a field is written. */

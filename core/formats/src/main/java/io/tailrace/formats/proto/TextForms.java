@@ -12,8 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** The well-known types that are strings in JSON. Each method returns null for a value that the other side cannot hold. */
 final class TextForms {
 
-    private static final long FIRST_SECOND = Instant.parse("0001-01-01T00:00:00Z").getEpochSecond();
-    private static final long LAST_SECOND = Instant.parse("9999-12-31T23:59:59Z").getEpochSecond();
+    private static final long FIRST_SECOND =
+            Instant.parse("0001-01-01T00:00:00Z").getEpochSecond();
+    private static final long LAST_SECOND =
+            Instant.parse("9999-12-31T23:59:59Z").getEpochSecond();
     private static final long MAX_DURATION_SECONDS = 315_576_000_000L;
     private static final int MAX_NANOS = 999_999_999;
     private static final int NANO_DIGITS = 9;
@@ -37,7 +39,9 @@ final class TextForms {
     }
 
     static @Nullable String printTimestamp(Time time) {
-        return isTimestamp(time) ? Instant.ofEpochSecond(time.seconds(), time.nanos()).toString() : null;
+        return isTimestamp(time)
+                ? Instant.ofEpochSecond(time.seconds(), time.nanos()).toString()
+                : null;
     }
 
     static @Nullable Time parseDuration(String text) {
@@ -73,7 +77,8 @@ final class TextForms {
     static @Nullable String printFieldMask(List<String> paths) {
         List<String> printed = new ArrayList<>();
         for (String path : paths) {
-            printed.add(WORD_START.matcher(path).replaceAll(word -> word.group(1).toUpperCase(Locale.ROOT)));
+            printed.add(
+                    WORD_START.matcher(path).replaceAll(word -> word.group(1).toUpperCase(Locale.ROOT)));
         }
         String text = String.join(",", printed);
         return paths.equals(parseFieldMask(text)) ? text : null;

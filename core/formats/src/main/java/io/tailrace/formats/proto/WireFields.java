@@ -71,7 +71,9 @@ final class WireFields {
         } else if (found == WireFormat.WIRETYPE_START_GROUP) {
             int start = in.getTotalBytesRead();
             in.skipField(tag);
-            add(values, all.substring(start, in.getTotalBytesRead() - CodedOutputStream.computeTagSize(field.getNumber())));
+            add(
+                    values,
+                    all.substring(start, in.getTotalBytesRead() - CodedOutputStream.computeTagSize(field.getNumber())));
         } else {
             add(values, value(found, in));
         }

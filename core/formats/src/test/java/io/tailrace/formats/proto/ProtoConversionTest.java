@@ -158,9 +158,10 @@ class ProtoConversionTest {
     void writesNothingTooDeepForProtobufsOwnReader() throws Exception {
         Bytes deepest = encode(schema, "{\"free\": " + "{\"a\":".repeat(33) + "1" + "}".repeat(34));
 
-        DynamicMessage.parseFrom(
+        DynamicMessage read = DynamicMessage.parseFrom(
                 Protos.descriptor(TEXT).findMessageTypeByName("M"),
                 Arrays.copyOfRange(deepest.array(), 1, deepest.length()));
+        assertThat(read.getSerializedSize()).isEqualTo(deepest.length() - 1);
         assertThat(check(schema, "{\"free\": " + "{\"a\":".repeat(34) + "1" + "}".repeat(35))
                         .describe())
                 .endsWith("at most 100 nested messages");
@@ -182,7 +183,9 @@ class ProtoConversionTest {
 
         assertThat(schema.decode(Bytes.of(deep.toArray())).problem()).contains("100 levels");
         assertThat(schema.decode(manyZeros).problem()).contains("1000000 fields");
-        assertThat(schema.decode(hex("0202" + "1a00".repeat(110_000))).problem()).contains(Limits.VALUES + " values");
-        assertThat(longNames.decode(hex("00" + "0a00".repeat(1_000))).problem()).contains(Limits.PAYLOAD_BYTES + " bytes");
+        assertThat(schema.decode(hex("0202" + "1a00".repeat(110_000))).problem())
+                .contains(Limits.VALUES + " values");
+        assertThat(longNames.decode(hex("00" + "0a00".repeat(1_000))).problem())
+                .contains(Limits.PAYLOAD_BYTES + " bytes");
     }
 }

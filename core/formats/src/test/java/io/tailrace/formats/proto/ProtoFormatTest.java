@@ -109,7 +109,8 @@ class ProtoFormatTest {
         assertThatThrownBy(() -> compile("edition = \"2023\"; message M {}"))
                 .hasMessageContaining("editions are not supported");
         assertThatThrownBy(() -> compile(PROTO3 + "message M {".repeat(50_000))).hasMessageContaining("100 levels");
-        assertThatThrownBy(() -> compile(PROTO3 + "import 'a'; message M {}", Map.of("a", " ".repeat(Limits.SCHEMA_BYTES))))
+        assertThatThrownBy(() ->
+                        compile(PROTO3 + "import 'a'; message M {}", Map.of("a", " ".repeat(Limits.SCHEMA_BYTES))))
                 .hasMessageContaining("bytes with its imports");
     }
 

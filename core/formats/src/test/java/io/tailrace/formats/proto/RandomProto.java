@@ -17,12 +17,33 @@ import java.util.Set;
 final class RandomProto {
 
     private static final List<String> KEYS = List.of(
-            "int32", "int64", "uint32", "uint64", "sint32", "sint64", "fixed32", "fixed64", "sfixed32", "sfixed64", "bool",
+            "int32",
+            "int64",
+            "uint32",
+            "uint64",
+            "sint32",
+            "sint64",
+            "fixed32",
+            "fixed64",
+            "sfixed32",
+            "sfixed64",
+            "bool",
             "string");
     private static final List<String> OTHERS = List.of("float", "double", "bytes", "E", "A", "B", ".shop.OrderPlaced");
     private static final List<String> WELL_KNOWN = List.of(
-            "Timestamp", "Duration", "FieldMask", "Struct", "Value", "ListValue", "Empty", "Any", "UInt64Value",
-            "FloatValue", "StringValue", "BytesValue", "BoolValue");
+            "Timestamp",
+            "Duration",
+            "FieldMask",
+            "Struct",
+            "Value",
+            "ListValue",
+            "Empty",
+            "Any",
+            "UInt64Value",
+            "FloatValue",
+            "StringValue",
+            "BytesValue",
+            "BoolValue");
 
     private final Random random;
 
@@ -135,7 +156,8 @@ final class RandomProto {
     }
 
     private long integer() {
-        return pick(List.of(0L, -1L, Long.MIN_VALUE, Long.MAX_VALUE, 1L << 31, random.nextLong() >> random.nextInt(64)));
+        return pick(
+                List.of(0L, -1L, Long.MIN_VALUE, Long.MAX_VALUE, 1L << 31, random.nextLong() >> random.nextInt(64)));
     }
 
     private <T> T pick(List<T> choices) {
