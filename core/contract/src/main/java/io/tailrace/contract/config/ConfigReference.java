@@ -163,6 +163,10 @@ public final class ConfigReference {
                 letters. The first `*` is its name, which cannot be changed later. With a `webhook`, it posts its events
                 to a [service in any language](../use/external.md#webhooks) instead.
                 """;
+            case "inbound" -> """
+                An inbound [receives another service's events](../use/receiving.md) for the subscriptions. The `*` is its
+                name, in 1 to 60 characters of a-z, 0-9, `_` and `-`, beginning with a letter.
+                """;
             case "schedules" -> """
                 A schedule inserts a command again and again. The `*` is its name, in 1 to 100 characters of a-z, 0-9,
                 `_` and `-`. A change applies when an executor starts with it.
@@ -170,6 +174,10 @@ public final class ConfigReference {
             case "limits" -> """
                 A limit bounds the runs of some names across all executors of a source. The `*` is its name, in 1 to 64
                 characters of a-z, 0-9, `_` and `-`. Every limit that matches a row applies to it.
+                """;
+            case "contracts" -> """
+                A [contract](../use/contracts.md) is the schema of an event. The router checks each event against it, and
+                can encode it for a schema registry. The files are read at the start.
                 """;
             case "redact" -> """
                 These keys name the [secrets](../use/payloads.md#secrets) in your rows. Destinations and handlers still receive
