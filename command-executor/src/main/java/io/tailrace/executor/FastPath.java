@@ -2,13 +2,17 @@ package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.executor.claim.ClaimRequest;
+import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.OutboxReader;
 import io.tailrace.executor.claim.OutboxReader.OutboxEntry;
 import io.tailrace.executor.claim.PauseTable;
@@ -64,6 +68,7 @@ public final class FastPath implements AutoCloseable {
     private final OutboxReader outbox;
     private final PauseTable pauseTable;
     private final LimitRules limits;
+    private final Contracts contracts;
     private final SingleRowRunner runner;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final HandlerMetrics metrics;
@@ -83,7 +88,10 @@ public final class FastPath implements AutoCloseable {
          * before the run. The subscription handles the event when it arrives through Kafka.
          */
         FAILED,
-        /** The event is malformed or does not match the subscription, or its handler is missing or switched off here. */
+        /**
+         * The event is malformed, violates its contract or does not match the subscription, or its handler is missing or
+         * switched off here.
+         */
         NOT_TAKEN,
         /**
          * The outbox has no unique visible row for the event: it is uncommitted, was published as a WAL message, or
@@ -135,6 +143,7 @@ public final class FastPath implements AutoCloseable {
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
         this.limits = new LimitRules(config.limits(), subscription);
+        this.contracts = ContractsConfig.of(configured).contracts();
         Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
         this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
@@ -222,9 +231,12 @@ public final class FastPath implements AutoCloseable {
         }
         ConnectionCallback<Dispatched> run = connection -> {
             Optional<OutboxEntry> loaded = outbox.find(connection, id);
-            return loaded.isPresent()
-                    ? toDispatched(id, runner.run(connection, request(loaded.get())))
-                    : withOutcome(id, Outcome.NOT_FOUND);
+            if (loaded.isEmpty()) {
+                return withOutcome(id, Outcome.NOT_FOUND);
+            }
+            return violatesContract(loaded.get())
+                    ? withOutcome(id, Outcome.NOT_TAKEN)
+                    : toDispatched(id, runner.run(connection, request(loaded.get())));
         };
         Optional<Transactions> manager = handlers.handlers().transactions();
         try {
@@ -241,9 +253,18 @@ public final class FastPath implements AutoCloseable {
     }
 
     private Dispatched runManaged(Transactions manager, DataSource connections, OutboxEntry event) throws SQLException {
-        return HeadersColumn.parse(event.content().headersJson()).problems().isEmpty()
+        return HeadersColumn.parse(event.content().headersJson()).problems().isEmpty() && !violatesContract(event)
                 ? toDispatched(event.id(), runner.runManaged(manager, connections, request(event)))
                 : withOutcome(event.id(), Outcome.NOT_TAKEN);
+    }
+
+    /** The router makes the dead letter. */
+    private boolean violatesContract(OutboxEntry event) {
+        EventContent content = event.content();
+        return event.name()
+                .flatMap(name -> contracts.check(name, content.version(), content.contentType(), content.payload()))
+                .filter(Checked::isViolated)
+                .isPresent();
     }
 
     /** Builds the same request as a first delivery through Kafka. */

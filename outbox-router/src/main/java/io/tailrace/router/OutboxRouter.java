@@ -34,6 +34,7 @@ import io.tailrace.router.destination.DestinationMonitor;
 import io.tailrace.router.destination.DestinationMonitor.MonitoredTopics;
 import io.tailrace.router.destination.DestinationRegistry;
 import io.tailrace.router.destination.IntakeGate;
+import io.tailrace.router.destination.SchemaMonitor;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
 import io.tailrace.router.lane.LaneLimits;
@@ -307,12 +308,15 @@ public final class OutboxRouter implements Part {
                 new DestinationMonitor(
                         admin, watched, keeper(creationAdmin), registry, membership::checkCoordinator, gate, metrics),
                 DestinationMonitor::close);
-        destinationProblems = () -> Stream.of(destinations.describeUnavailable(), channels.describeWaiting())
+        SchemaMonitor schemas = register(new SchemaMonitor(config, metrics, clock), SchemaMonitor::close);
+        destinationProblems = () -> Stream.of(
+                        destinations.describeUnavailable(), schemas.describeUnavailable(), channels.describeWaiting())
                 .flatMap(Optional::stream)
                 .reduce((one, other) -> one + "; " + other);
         routeChangeListener = destinations::onRoutesChanged;
+        routeChangeListener = routeChangeListener.andThen((changed, retry) -> schemas.onRoutesChanged());
         destinations.onRoutesChanged(config.router().routes(), config.router().retry());
-        RoutingDecider decider = new RoutingDecider(routes, destinations);
+        RoutingDecider decider = new RoutingDecider(routes, destinations, schemas.contractCheck());
         RowPolicies rules = RowPolicies.of(config, limits);
         RouterContext context = new RouterContext(
                 topics, config.subscriptionNames(), decider, rules, metrics, clock, channels::canDispatch);

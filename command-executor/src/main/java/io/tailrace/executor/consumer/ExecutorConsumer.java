@@ -110,7 +110,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         this.spec = spec;
         this.queues = queues;
         this.metrics = metrics;
-        this.intake = new RecordIntake(spec, queues, metrics);
+        this.intake = new RecordIntake(config, spec, queues, metrics);
         Duration threeMissed = heartbeatInterval(config).multipliedBy(3);
         // A member sends no heartbeats while it joins, and brokers delay a new group by 3 s for each wave of members.
         Duration joining = Collections.min(List.of(sessionTimeout(config), KafkaTimeouts.SESSION));
@@ -211,6 +211,7 @@ public final class ExecutorConsumer implements AutoCloseable {
                     pollOnce(consumer, partitions, startOffsets);
                 }
             } finally {
+                intake.reset();
                 partitions.releaseAll();
                 // Not try-with-resources: the default close waits 30 seconds for an unreachable broker.
                 consumer.close(KAFKA_CALL_TIMEOUT);
@@ -277,6 +278,7 @@ public final class ExecutorConsumer implements AutoCloseable {
                     records.records(partition),
                     () -> consumer.currentLag(partition).orElse(0));
         }
+        intake.finishPoll();
         partitions.advanceTo(ConsumerPositions.known(consumer));
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
             assignment.offsetTracker().nextSeek().ifPresent(offset -> consumer.seek(assignment.partition(), offset));

@@ -196,10 +196,10 @@ public final class OffsetTracker {
     }
 
     /** Corrects the size of a row that {@link #offer} has just accepted, and its flow to an equal one. */
-    public synchronized void replace(QueuedRecord smaller) {
-        QueuedRow row = new QueuedRow(smaller.queueKey(), smaller.flow(), smaller.heapBytes());
+    public synchronized void replace(QueuedRecord resized) {
+        QueuedRow row = new QueuedRow(resized.queueKey(), resized.flow(), resized.heapBytes());
         long change = row.bytes()
-                - Objects.requireNonNull(unsettled.put(smaller.offset(), row)).bytes();
+                - Objects.requireNonNull(unsettled.put(resized.offset(), row)).bytes();
         queued.computeIfPresent(row.key(), (key, usage) -> usage.plus(0, change));
         bytes += change;
     }

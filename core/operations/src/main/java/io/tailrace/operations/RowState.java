@@ -32,6 +32,10 @@ public enum RowState {
     /** The states of a row with any other status. */
     public static final List<RowState> FINISHED = List.of(COMPLETED, DEAD, STOPPED, CANCELLED);
 
+    /** Replaces the {@link #remedy} of a row that is {@link #UNDELIVERABLE} because its schema has no id. */
+    public static final String SCHEMA_REMEDY = "The schema is not registered, or the router cannot reach the registry."
+            + " Publish the contracts, or restore the registry. The events follow at their next retry.";
+
     private final String description;
 
     RowState(String description) {

@@ -163,7 +163,7 @@ final class EventAttempts extends LaneFlow {
         return new Attempt(plan, row.event(LaneEvent.Kind.DONE), null);
     }
 
-    /** Rows without a key wait for a destination on one shared lane. */
+    /** Rows without a key wait for a destination, or for a schema, on one shared lane. */
     private Attempt waitForDestination(LaneRow row, DecodedRecord event, RoutingDecision.Wait wait) {
         int attempts = row.status().attempts();
         int revision = row.status().revision() + 1;
@@ -177,7 +177,7 @@ final class EventAttempts extends LaneFlow {
                 new LaneEvent(
                         LaneEvent.Kind.UNDELIVERABLE, row.place(), revision, wait.until(), attempts, waits, named),
                 event.orderingKey() == null
-                        ? LaneKey.ofDestination(channel, event.source(), wait.destination())
+                        ? LaneKey.ofDestination(channel, event.source(), wait.lane())
                         : laneOf(event));
     }
 

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,10 @@ public final class RouterMetrics {
     private final Set<TaskLaneMetrics> tasks = ConcurrentHashMap.newKeySet();
     private final AtomicInteger destinationsDown = new AtomicInteger();
     private final AtomicInteger intakeStopped = new AtomicInteger();
+    private final AtomicLong unconfirmedSchemas = new AtomicLong();
+    private final Counter lostSchemaIds;
+    private Map<String, String> unwritableTopics = Map.of();
+    private volatile Set<String> topicsWithoutSchema = Set.of();
     private final MultiGauge topicDown;
     private final MultiGauge topicLost;
     private final MultiGauge subscriptionWaiting;
@@ -86,8 +91,14 @@ public final class RouterMetrics {
                 .description("Time since the oldest blocked key became blocked")
                 .baseUnit("seconds")
                 .register(registry);
-        Gauge.builder(PREFIX + "destinations.down", destinationsDown, Number::doubleValue)
+        Gauge.builder(PREFIX + "destinations.down", () -> destinationsDown.get() + topicsWithoutSchema.size())
                 .description("Unavailable destinations that rows wait for")
+                .register(registry);
+        Gauge.builder(PREFIX + "unconfirmed.schemas", unconfirmedSchemas, Number::doubleValue)
+                .description("Schema ids in use for which the registry does not answer")
+                .register(registry);
+        this.lostSchemaIds = Counter.builder(PREFIX + "lost.schemas")
+                .description("Schema ids that the registry has lost, or given to another schema")
                 .register(registry);
         for (String channel : List.of(Topics.EVENTS, Topics.COMMANDS)) {
             routedCounters(channel);
@@ -196,10 +207,30 @@ public final class RouterMetrics {
      *
      * @param states the value of the label "state", by topic
      */
-    public void topicsDown(Map<String, String> states) {
+    public synchronized void topicsDown(Map<String, String> states) {
+        unwritableTopics = Map.copyOf(states);
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        topicsWithoutSchema.forEach(
+                topic -> rows.add(MultiGauge.Row.of(Tags.of("topic", topic, "state", "no-schema"), 1)));
         states.forEach((topic, state) -> rows.add(MultiGauge.Row.of(Tags.of("topic", topic, "state", state), 1)));
         topicDown.register(rows, true);
+    }
+
+    /**
+     * Sets the state of the schema ids.
+     *
+     * @param lacking the encoded topics for which rows wait for an id; they count as down
+     */
+    public synchronized void schemas(Set<String> lacking, long unconfirmed) {
+        unconfirmedSchemas.set(unconfirmed);
+        if (!lacking.equals(topicsWithoutSchema)) {
+            topicsWithoutSchema = Set.copyOf(lacking);
+            topicsDown(unwritableTopics);
+        }
+    }
+
+    public void recordLostSchemaId() {
+        lostSchemaIds.increment();
     }
 
     /** Replaces the series of deleted topics. */

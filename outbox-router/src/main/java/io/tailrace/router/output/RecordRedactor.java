@@ -12,6 +12,7 @@ import static io.tailrace.contract.header.HeaderName.XID;
 
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
@@ -61,10 +62,10 @@ public final class RecordRedactor {
      * Builds the audit feed's copy of a delivered event. Apart from the secrets, the payload is unchanged. If they
      * cannot be removed, the payload is omitted and marked in {@code tailrace-payload}.
      *
-     * @param delivered one record per destination, in route order; they differ only in their topic
+     * @param delivered one record per destination, in route order; they differ only in their topic and encoding
      */
     public OutgoingRecord auditCopy(DecodedRecord event, List<OutgoingRecord> delivered) {
-        OutgoingRecord first = delivered.get(0);
+        OutgoingRecord first = withOriginalPayload(delivered.get(0), event);
         SecretPaths paths = secrets.ofEvent(event.name());
         String destinations = delivered.size() == 1
                 ? first.topic()
@@ -86,6 +87,14 @@ public final class RecordRedactor {
             }
         }
         return auditRecord(event, null, headers.put(PayloadForm.OMITTED));
+    }
+
+    /** Secrets can be found only in JSON, and the feed's readers have no registry. */
+    private static OutgoingRecord withOriginalPayload(OutgoingRecord delivered, DecodedRecord event) {
+        Headers headers = delivered.headers();
+        return headers.has(HeaderName.ENCODED)
+                ? new OutgoingRecord(delivered.topic(), delivered.key(), event.record().value(), EncodedHeaders.original(headers))
+                : delivered;
     }
 
     private OutgoingRecord auditRecord(DecodedRecord event, @Nullable Bytes value, Headers.Builder headers) {

@@ -6,6 +6,7 @@ import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
@@ -21,26 +22,36 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether an event is published, waits for its destination, is retried or becomes a dead letter. The result
- * depends only on the arguments, the routes and the destinations' state. Thread-safe.
+ * depends only on the arguments, the routes, the contracts and the destinations' state. Thread-safe.
  */
 public final class RoutingDecider {
 
-    /** An event without a route is retried once, because a deployment in progress may be about to add the rule. */
-    static final int MAX_NO_ROUTE_ATTEMPTS = 2;
+    /** These are retried once, because a deployment in progress may be about to add the rule or the contract. */
+    private static final Set<Reason> RETRIED = Set.of(Reason.NO_ROUTE, Reason.CONTRACT_VIOLATED);
+
+    private static final int MAX_ATTEMPTS = 2;
 
     /** How long a row waits for the first check of its destination before it is tried again. */
     static final long RECHECK_DELAY_MILLIS = 10;
 
     private final Supplier<RoutingTable> routes;
     private final DestinationLookup destinations;
+    private final ContractCheck contracts;
+
+    /** Creates a decider without contracts. */
+    public RoutingDecider(Supplier<RoutingTable> routes, DestinationLookup destinations) {
+        this(routes, destinations, ContractCheck.NONE);
+    }
 
     /** @param routes read once per decision, so that no decision mixes old and new routes */
-    public RoutingDecider(Supplier<RoutingTable> routes, DestinationLookup destinations) {
+    public RoutingDecider(Supplier<RoutingTable> routes, DestinationLookup destinations, ContractCheck contracts) {
+        this.contracts = contracts;
         this.routes = routes;
         this.destinations = destinations;
     }
@@ -134,29 +145,71 @@ public final class RoutingDecider {
         }
         Optional<Route> route = routes.resolve(name, version.getAsInt());
         if (route.isPresent()) {
-            return preflight(event, route.get(), context);
+            List<Target> targets = targetsOf(event, route.get());
+            return contracts.concerns(name, route.get().topics())
+                    ? findObstacle(targets, route.get(), context)
+                            .orElseGet(() -> applyContract(name, version.getAsInt(), targets, route.get(), context))
+                    : preflight(targets, route.get(), context);
         }
         RetryPolicy policy = routes.retry(name, version.getAsInt());
         return retryOrDeadLetter(Reason.NO_ROUTE, "no route matches '%s'".formatted(event.name()), policy, context);
     }
 
-    /**
-     * Checks for predictable send failures, because under exactly-once a failed send aborts the whole transaction. An
-     * event with two destinations is sent to both or to neither.
-     */
-    private RoutingDecision preflight(DecodedRecord event, Route route, AttemptContext context) {
+    private List<Target> targetsOf(DecodedRecord event, Route route) {
         Bytes key = keyOf(event, route.partitionKey());
         List<Target> targets = new ArrayList<>(route.topics().size());
         for (String topic : route.topics()) {
             targets.add(new Target(RouterRecords.routedEvent(event, topic, key), destinations.of(topic)));
         }
-        return preflight(targets, route, context);
+        return targets;
     }
 
+    /**
+     * Checks for predictable send failures, because under exactly-once a failed send aborts the whole transaction. An
+     * event with two destinations is sent to both or to neither. No contract applies here.
+     */
     private RoutingDecision preflight(List<Target> targets, Route route, AttemptContext context) {
+        Optional<RoutingDecision> obstacle = findObstacle(targets, route, context);
+        return obstacle.isPresent() ? obstacle.get() : publishIfSmallEnough(targets, route, context);
+    }
+
+    /** Comes before the size check, because that concerns the encoded records. */
+    private RoutingDecision applyContract(
+            RowName name, int version, List<Target> targets, Route route, AttemptContext context) {
+        List<OutgoingRecord> records = new ArrayList<>(targets.size());
+        targets.forEach(target -> records.add(target.record()));
+        ContractCheck.Result result = contracts.apply(name, version, records);
+        if (result instanceof ContractCheck.Violated violated) {
+            return retryOrDeadLetter(Reason.CONTRACT_VIOLATED, violated.problem(), route.retry(), context);
+        }
+        if (result instanceof ContractCheck.LacksId lacking) {
+            return waitForId(lacking, route.retry(), context);
+        }
+        List<Target> passed = new ArrayList<>(targets.size());
+        for (OutgoingRecord record : ((ContractCheck.Passed) result).records()) {
+            passed.add(new Target(record, targets.get(passed.size()).destination()));
+        }
+        return publishIfSmallEnough(passed, route, context);
+    }
+
+    /** The lane is by contract, because one subject can have the id of one version and lack that of the next. */
+    private static Wait waitForId(ContractCheck.LacksId lacking, RetryPolicy policy, AttemptContext context) {
+        String topic = lacking.topic();
+        String lane = new SchemaWait(topic, lacking.contract().file()).text();
+        if (lacking.status() instanceof SchemaLookup.Unknown unknown) {
+            String destination = new SchemaWait(topic, unknown.subject()).text();
+            return new Wait(context.now() + unknown.recheckMillis(), destination, false, lane);
+        }
+        String subject = ((SchemaLookup.Unavailable) lacking.status()).subject();
+        long wait = policy.waitAfter(context.waits() + 1, context.jitter()).toMillis();
+        return new Wait(context.now() + wait, new SchemaWait(topic, subject).text(), true, lane);
+    }
+
+    /** Returns the decision if a broker has rejected the event before, or a topic that it needs is unavailable. */
+    private Optional<RoutingDecision> findObstacle(List<Target> targets, Route route, AttemptContext context) {
         Optional<BrokerRejection> rejection = findRejection(targets, route, context.routes());
         if (rejection.isPresent()) {
-            return retryOrDeadLetter(rejection.get().reason(), rejection.get().message(), route.retry(), context);
+            return rejection.map(each -> retryOrDeadLetter(each.reason(), each.message(), route.retry(), context));
         }
         // Looked up first, so that the feed is checked together with a new destination.
         String feed = context.routes().auditFeed();
@@ -165,14 +218,13 @@ public final class RoutingDecider {
             Optional<RoutingDecision> wait =
                     checkAvailability(target.record().topic(), target.destination(), route.retry(), context);
             if (wait.isPresent()) {
-                return wait.get();
+                return wait;
             }
         }
-        Optional<RoutingDecision> feedWait =
-                feedStatus == null ? Optional.empty() : checkAvailability(feed, feedStatus, route.retry(), context);
-        if (feedWait.isPresent()) {
-            return feedWait.get();
-        }
+        return feedStatus == null ? Optional.empty() : checkAvailability(feed, feedStatus, route.retry(), context);
+    }
+
+    private static RoutingDecision publishIfSmallEnough(List<Target> targets, Route route, AttemptContext context) {
         List<OutgoingRecord> records = new ArrayList<>(targets.size());
         for (Target target : targets) {
             Optional<RoutingDecision> sizeFailure = checkSize(target, route.retry(), context);
@@ -241,7 +293,7 @@ public final class RoutingDecider {
             Reason reason, String problem, RetryPolicy policy, AttemptContext context) {
         int used = context.attempts() + 1;
         ErrorDetails error = ErrorDetails.of(reason.text(), problem);
-        if (reason != Reason.NO_ROUTE || used >= MAX_NO_ROUTE_ATTEMPTS || policy.isExhausted(used)) {
+        if (!RETRIED.contains(reason) || used >= MAX_ATTEMPTS || policy.isExhausted(used)) {
             return new DeadLetter(reason, used, error);
         }
         long wait = policy.waitAfter(used, context.jitter()).toMillis();

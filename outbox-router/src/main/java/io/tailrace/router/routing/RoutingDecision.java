@@ -1,6 +1,7 @@
 package io.tailrace.router.routing;
 
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.output.OutgoingRecord;
 import java.util.List;
@@ -24,9 +25,15 @@ public sealed interface RoutingDecision {
      * Wait for a destination without using an attempt.
      *
      * @param until epoch milliseconds
+     * @param destination what operators are told: a topic, or the text of a {@link SchemaWait}
      * @param isKnownDown true if the destination is known to be unavailable, false if it is not checked yet
+     * @param lane equal for the rows whose waits end together
      */
-    record Wait(long until, String destination, boolean isKnownDown) implements RoutingDecision {}
+    record Wait(long until, String destination, boolean isKnownDown, String lane) implements RoutingDecision {
+        public Wait(long until, String topic, boolean isKnownDown) {
+            this(until, topic, isKnownDown, topic);
+        }
+    }
 
     /**
      * Retry after a failed attempt.

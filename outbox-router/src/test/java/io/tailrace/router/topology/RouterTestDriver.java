@@ -19,6 +19,7 @@ import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.output.DeadLetterFormat;
 import io.tailrace.router.output.RecordRedactor;
+import io.tailrace.router.routing.ContractCheck;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
@@ -135,6 +136,22 @@ public final class RouterTestDriver implements AutoCloseable {
             RedactConfig redact,
             Function<String, KeyValueBytesStoreSupplier> stores,
             InstanceSettings instance) {
+        this(limits, routes, redact, stores, instance, ContractCheck.NONE);
+    }
+
+    static RouterTestDriver withContracts(RoutesConfig routes, RedactConfig redact, ContractCheck contracts) {
+        InstanceSettings instance = new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES, true);
+        return new RouterTestDriver(
+                LaneLimits.DEFAULT, routes, redact, Stores::persistentKeyValueStore, instance, contracts);
+    }
+
+    private RouterTestDriver(
+            LaneLimits limits,
+            RoutesConfig routes,
+            RedactConfig redact,
+            Function<String, KeyValueBytesStoreSupplier> stores,
+            InstanceSettings instance,
+            ContractCheck contracts) {
         RetryPolicy retry = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
         TailraceConfig config = RouterTestConfigs.of("shop", "nowhere:9092", 1, routes, retry, stateDirectory);
         topics = config.topicNames();
@@ -143,7 +160,7 @@ public final class RouterTestDriver implements AutoCloseable {
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException(problems.toString());
         }
-        RoutingDecider decider = new RoutingDecider(liveRoutes, this::destination);
+        RoutingDecider decider = new RoutingDecider(liveRoutes, this::destination, contracts);
         RouterMetrics metrics = new RouterMetrics(registry, clock);
         boolean scrubs = redact.scrub() == RedactConfig.Scrub.ON_DONE;
         RecordRedactor redaction = new RecordRedactor(redact.secrets(), topics, MAX_BYTES, scrubs, SUBSCRIPTIONS);

@@ -5,11 +5,13 @@ import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.operations.OperationFailedException;
@@ -111,13 +113,24 @@ final class PayloadRestorer implements AutoCloseable {
                 return;
             }
             for (DeadLetter letter : sourceLetters) {
-                if (lookupOf(letter).rows() != 1 || sharedIds.contains(letter.rowId())) {
+                if (lookupOf(letter).rows() != 1 || sharedIds.contains(letter.rowId()) || hasContract(letter)) {
                     readRawTopic(letter)
                             .ifPresent(event ->
                                     lookups.put(letter.key(), new PayloadLookup(1, event.payloadBytes(), true)));
                 }
             }
         });
+    }
+
+    /**
+     * Such a payload comes from the raw topic as long as it is there. Subscriptions and reruns read it there too, so the
+     * router must not check a row that was mended by an UPDATE in its place.
+     */
+    private boolean hasContract(DeadLetter letter) {
+        return RowName.event(letter.name())
+                .name()
+                .filter(ContractsConfig.of(config).contracts()::covers)
+                .isPresent();
     }
 
     /** Returns the size of the payload that a replay would write. */

@@ -3,6 +3,7 @@ package io.tailrace.operations.search;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.trace.RowProgress;
 import io.tailrace.operations.trace.WaitingKey;
@@ -124,6 +125,11 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
                                 line,
                                 remedy + " The whole error may show the cause.",
                                 List.of("trace", "--payload", line.id()));
+            case UNDELIVERABLE ->
+                new Trouble(
+                        line,
+                        SchemaWait.parse(line.delivery().progress().detail()).isPresent() ? RowState.SCHEMA_REMEDY : remedy,
+                        List.of("status"));
             case BLOCKED ->
                 new Trouble(line, remedy, List.of("trace", head(line).id()));
             default -> new Trouble(line, remedy, List.of("status"));
@@ -149,6 +155,12 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
         return switch (reason(line)) {
             case NO_ROUTE ->
                 new Trouble(line, "No route matches it. Add a rule to router.routes, then replay it.", replay);
+            case CONTRACT_VIOLATED ->
+                new Trouble(
+                        line,
+                        "If its contract is wrong, correct that, restart the routers, then replay it."
+                                + " If its payload is wrong, insert a corrected row, then discard this one.",
+                        replay);
             case HANDLER_MISSING ->
                 new Trouble(line, "No executor had its handler. Deploy one, then replay it.", replay);
             case TOO_LARGE ->

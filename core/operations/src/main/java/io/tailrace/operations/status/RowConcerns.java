@@ -8,6 +8,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.command.PauseAdmin;
@@ -75,6 +76,16 @@ final class RowConcerns {
     private static Concern destination(String topic, List<WaitingKey> keys, String bound, TailraceConfig config) {
         long rows = rowsOf(keys);
         String events = bound + Plural.of(rows, "event") + (rows == 1 ? " waits for " : " wait for ");
+        Optional<SchemaWait> schema = SchemaWait.parse(topic);
+        if (schema.isPresent()) {
+            String subject = SafeText.of(schema.get().subject());
+            String place = " of the topic " + schema.get().topic();
+            Line title = Line.of(events + "a schema in the subject ", subject, place, new Target.WaitingKeys());
+            return Concern.of(Kind.DESTINATION_DOWN, title, RowState.SCHEMA_REMEDY)
+                    .affecting(rows)
+                    .listing(keys, RowConcerns::keyLine)
+                    .run("tailrace contracts publish");
+        }
         Line title = topic.isEmpty()
                 ? Line.of(events, "a destination topic", "", new Target.WaitingKeys())
                 : Line.of(events + "the topic ", topic, "", new Target.WaitingKeys());

@@ -110,6 +110,7 @@ public final class SimulatedRouter implements AutoCloseable {
 
     private final MutableClock clock;
     private final SimulatedBroker broker;
+    private final SimulatedContracts contracts = new SimulatedContracts();
     private final ReloadableRoutes routes =
             new ReloadableRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of())));
     private final Path directory;
@@ -130,6 +131,10 @@ public final class SimulatedRouter implements AutoCloseable {
 
     public static Topics topics() {
         return TOPICS;
+    }
+
+    public SimulatedContracts contracts() {
+        return contracts;
     }
 
     /** Reloads the routes without a restart. */
@@ -285,7 +290,7 @@ public final class SimulatedRouter implements AutoCloseable {
     private TopologyTestDriver start() {
         configure();
         Topics topics = topics();
-        RoutingDecider decider = new RoutingDecider(routes, broker);
+        RoutingDecider decider = new RoutingDecider(routes, broker, contracts.newCheck(METRICS, clock));
         RowPolicies rules = new RowPolicies(
                 new InputLimits(options.maxMessageBytes()),
                 new LaneLimits(options.laneRows(), 1 << 30, 1_000),

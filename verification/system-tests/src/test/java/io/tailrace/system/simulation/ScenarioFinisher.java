@@ -68,6 +68,7 @@ final class ScenarioFinisher {
         world.limit().lift();
         world.publication().recover(world.engine());
         world.broker().clearTopicFaults();
+        world.router().contracts().restoreRegistry();
         world.routing().restoreRemoved();
         world.setRouterClockSkew(Duration.ZERO);
         world.application().resumeAll();

@@ -282,6 +282,7 @@ final class SimulatedPipeline implements AutoCloseable {
         TopicRecord deadLetter = checker.removeDeadLetter(event);
         if (deadLetter != null) {
             broker.allow(event.id.toString());
+            router.contracts().mend(event.id.toString());
             event.reordered = true;
             // An event that the router delivers late also reaches its subscription late.
             if (event.subscriptionRow != null) {
@@ -313,7 +314,7 @@ final class SimulatedPipeline implements AutoCloseable {
             checker.recordDeadLetter(record);
         } else {
             if (record.isDelivery()) {
-                routing.checkDelivery(application.row(record), record.topic());
+                routing.checkDelivery(application.row(record), record);
                 checker.recordDelivery(application.row(record));
             }
             executors.stream().filter(each -> each.reads(record.topic())).forEach(each -> each.send(record));

@@ -9,6 +9,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.router.topology.SimulatedContracts;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import java.time.Instant;
@@ -42,7 +43,7 @@ final class SimulatedRawRecords {
                         RecordKind.EVENT)
                 .put(HeaderName.PAYLOAD, "inline")
                 .build();
-        return new TopicRecord(TOPICS.rawEvents(), Bytes.utf8(row.key), PAYLOAD, headers);
+        return new TopicRecord(TOPICS.rawEvents(), Bytes.utf8(row.key), SimulatedContracts.payloadOf(row.id.toString()), headers);
     }
 
     /** Builds the record for an inserted command or a control message. */

@@ -4,6 +4,7 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.router.topology.SimulatedRouter;
+import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,8 +50,12 @@ final class SimulatedRoutes {
         }
     }
 
-    /** Checks that an event followed the routes in force at its delivery, however long it has waited. */
-    void checkDelivery(ModelRow event, String deliveredTo) {
+    /** Checks that an event followed the routes in force, however long it has waited, and its contract. */
+    void checkDelivery(ModelRow event, TopicRecord delivery) {
+        router.contracts().faultOf(delivery).ifPresent(fault -> {
+            throw new GuaranteeViolation(Guarantee.ROUTED, event + " " + fault);
+        });
+        String deliveredTo = delivery.topic();
         if (!deliveredTo.equals(topic(targets.getOrDefault(event.topic, "")))) {
             throw new GuaranteeViolation(
                     Guarantee.ROUTED, "%s went to %s, the routes are %s".formatted(event, deliveredTo, targets));

@@ -236,6 +236,34 @@ interface SimulationStep {
         }
     }
 
+    /** This event violates its contract until its dead letter is replayed. The event may be inserted later. */
+    record Violate(String row) implements SimulationStep {
+        @Override
+        public void apply(SimulatedPipeline world) {
+            world.router().contracts().violate(ModelRow.idOf(row).toString());
+        }
+    }
+
+    /** The schema registry fails, or recovers. */
+    record RegistryFault(Kind kind) implements SimulationStep {
+
+        enum Kind {
+            OUTAGE,
+            /** It has lost its schemas, and gives them new ids when they are published again. */
+            EMPTIED,
+            NONE
+        }
+
+        @Override
+        public void apply(SimulatedPipeline world) {
+            switch (kind) {
+                case OUTAGE -> world.router().contracts().beginOutage();
+                case EMPTIED -> world.router().contracts().empty();
+                case NONE -> world.router().contracts().restoreRegistry();
+            }
+        }
+    }
+
     /** The routes are reloaded: the events of a topic go to another one, or have no route if that is empty. */
     record Reroute(String topic, String to) implements SimulationStep {
         @Override

@@ -13,7 +13,7 @@
  *
  * {@link io.tailrace.system.simulation.SimulationStep} lists the actions and faults: inserts, limits,
  * partial progress, crashes, stale state directories, failovers, clock skew, lowered limits, unavailable destinations,
- * rejected records, reloaded routes, altered publications and added partitions.
+ * rejected records, violated contracts, a failing registry, reloaded routes, altered publications and added partitions.
  * {@link io.tailrace.system.simulation.Intervention} adds what people do meanwhile. For each seed, {@link
  * io.tailrace.system.simulation.ScenarioGenerator} picks a few kinds of both.
  *
@@ -33,7 +33,7 @@
  * <ul>
  *   <li>every due row finishes within four hours of the last fault; after a failover an event may take a day longer;
  *   <li>keys move again without upkeep, unless a step has changed table, stores or clock behind the router's back;
- *   <li>no row is processed twice, every event follows the current routes, and every dead command has a dead letter;
+ *   <li>no row is processed twice, every event follows the current routes and its contract, and every dead command has a dead letter;
  *   <li>the rows of a key finish in commit order, unless they were legitimately reordered;
  *   <li>no row uses more attempts than it had failures, or becomes a dead letter without a failure;
  *   <li>a command whose cancellation was requested is not retried, and does not become a dead letter;

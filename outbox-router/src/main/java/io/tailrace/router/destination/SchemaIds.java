@@ -1,0 +1,300 @@
+package io.tailrace.router.destination;
+
+import io.tailrace.contract.format.Contract;
+import io.tailrace.contract.format.Registry;
+import io.tailrace.contract.format.RegistryUnavailableException;
+import io.tailrace.contract.format.SchemaStore;
+import io.tailrace.router.metrics.RouterMetrics;
+import io.tailrace.router.routing.SchemaLookup;
+import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the registry's id of each contract that an encoded destination needs, stores it, and keeps confirming it.
+ *
+ * <p>An outage changes nothing, so a known id stays in use, also after a restart. Only a definite answer withdraws an
+ * id: a registry that has lost its data gives the same ids to other schemas, and consumers would then misread records.
+ *
+ * <p>One thread calls {@link #checkNext}. The other methods are thread-safe, and never block.
+ */
+public final class SchemaIds implements SchemaLookup {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SchemaIds.class);
+
+    private static final Duration CONFIRM_INTERVAL = Duration.ofSeconds(30);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
+
+    /** A missing schema is no longer reported once no row has asked for this long. Rows ask at each retry. */
+    private static final Duration MAX_UNUSED = Duration.ofMinutes(15);
+
+    private static final long MIN_RECHECK_MILLIS = 10;
+
+    private static final long MAX_RECHECK_MILLIS = 1_000;
+
+    /**
+     * Where ids come from.
+     *
+     * @param url of the registry; the ids of another one are not used
+     * @param subjects names the subject of a topic and a contract
+     */
+    public record Source(
+            Registry registry, URI url, BiFunction<String, Contract, String> subjects, SchemaStore store) {}
+
+    private record Key(String topic, String file) {}
+
+    /** A contract on one topic. Only the checking thread uses the fields that are not volatile. */
+    private static final class Entry {
+        private final String topic;
+        private final Contract contract;
+        private final String subject;
+        private final long createdAt;
+
+        /** Null until the first check ends. */
+        private volatile @Nullable SchemaStatus status;
+
+        private volatile long requestedAt;
+        private long checkedAt;
+
+        /** Whether the registry gave a definite answer at the last check. */
+        private boolean isAnswered = true;
+
+        private @Nullable Instant confirmedAt;
+
+        /** The store may still have these, if it could not be written. */
+        private final Set<Integer> withdrawn = new HashSet<>();
+
+        private Entry(String topic, Contract contract, String subject, long now) {
+            this.topic = topic;
+            this.contract = contract;
+            this.subject = subject;
+            this.createdAt = now;
+            this.requestedAt = now;
+        }
+    }
+
+    private final Source source;
+    private final RouterMetrics metrics;
+    private final InstantSource clock;
+    private final Runnable onNeeded;
+    private final Map<Key, Entry> entries = new ConcurrentHashMap<>();
+
+    /** Whether the last request to confirm an id failed. */
+    private boolean isUnreachable;
+
+    /** @param onNeeded runs when a row needs a schema that has not been checked */
+    public SchemaIds(Source source, RouterMetrics metrics, InstantSource clock, Runnable onNeeded) {
+        this.source = source;
+        this.metrics = metrics;
+        this.clock = clock;
+        this.onNeeded = onNeeded;
+    }
+
+    @Override
+    public SchemaStatus of(String topic, Contract contract) {
+        Key key = new Key(topic, contract.file());
+        Entry entry = entries.get(key);
+        if (entry == null) {
+            entry = entries.computeIfAbsent(
+                    key, any -> new Entry(topic, contract, source.subjects().apply(topic, contract), clock.millis()));
+            onNeeded.run();
+        }
+        SchemaStatus status = entry.status;
+        if (status instanceof Known) {
+            return status;
+        }
+        entry.requestedAt = clock.millis();
+        // Doubles the total wait each time, because every retry rewrites the row in the store.
+        long delay = Math.max(MIN_RECHECK_MILLIS, Math.min(MAX_RECHECK_MILLIS, entry.requestedAt - entry.createdAt));
+        return status == null ? new Unknown(entry.subject, delay) : status;
+    }
+
+    /** Checks the schema that needs it most, and returns false if none is due. Blocks for the registry and the store. */
+    public boolean checkNext() {
+        entries.values().removeIf(each -> each.status instanceof Unavailable && hasPassed(each.requestedAt, MAX_UNUSED));
+        Optional<Entry> next = entries.values().stream()
+                .filter(this::isDue)
+                .min(Comparator.comparing((Entry each) -> each.status != null)
+                        .thenComparingLong(each -> each.checkedAt));
+        next.ifPresent(this::check);
+        metrics.schemas(
+                entries.values().stream()
+                        .filter(each -> each.status instanceof Unavailable)
+                        .map(each -> each.topic)
+                        .collect(Collectors.toSet()),
+                entries.values().stream()
+                        .filter(each -> each.status instanceof Known && !each.isAnswered)
+                        .count());
+        return next.isPresent();
+    }
+
+    Optional<String> describeUnavailable() {
+        List<String> missing = entries.values().stream()
+                .flatMap(each -> Optional.ofNullable(each.status).stream()
+                        .filter(Unavailable.class::isInstance)
+                        .map(status -> "%s in subject %s: %s"
+                                .formatted(each.contract.file(), each.subject, ((Unavailable) status).detail())))
+                .distinct()
+                .sorted()
+                .toList();
+        return missing.isEmpty()
+                ? Optional.empty()
+                : Optional.of("rows wait for the ids of schemas; other rows are delivered: " + String.join("; ", missing));
+    }
+
+    void forgetUnavailable() {
+        entries.values().removeIf(each -> each.status instanceof Unavailable);
+    }
+
+    private boolean isDue(Entry entry) {
+        boolean isSettled = entry.status instanceof Known && entry.isAnswered;
+        return entry.status == null || hasPassed(entry.checkedAt, isSettled ? CONFIRM_INTERVAL : RETRY_INTERVAL);
+    }
+
+    /** A clock that was set back must not put off the checks. */
+    private boolean hasPassed(long since, Duration interval) {
+        return Math.abs(clock.millis() - since) >= interval.toMillis();
+    }
+
+    private void check(Entry entry) {
+        try {
+            OptionalInt id = entry.status instanceof Known known ? OptionalInt.of(known.id()) : storedId(entry);
+            if (id.isEmpty() || !keep(entry, id.getAsInt())) {
+                find(entry);
+            }
+        } catch (RuntimeException bug) {
+            // Otherwise this schema would stay first in line, and no other would be checked.
+            if (!(entry.status instanceof Known)) {
+                setUnavailable(entry, "the lookup failed unexpectedly; see the router's log");
+            }
+            throw bug;
+        } finally {
+            entry.checkedAt = clock.millis();
+        }
+    }
+
+    /** Uses the id, unless the registry says that it no longer means the contract. */
+    private boolean keep(Entry entry, int id) {
+        // Each request can take its whole timeout, and after a restart all names would wait for them in turn.
+        if (entry.status == null && isUnreachable) {
+            keepUnconfirmed(entry, id, "it did not answer for another schema");
+            return true;
+        }
+        try {
+            boolean isConfirmed = source.registry().confirms(id, entry.contract);
+            isUnreachable = false;
+            if (isConfirmed) {
+                setConfirmed(entry, id);
+            } else {
+                withdraw(entry, id);
+            }
+            return isConfirmed;
+        } catch (RegistryUnavailableException e) {
+            isUnreachable = true;
+            keepUnconfirmed(entry, id, String.valueOf(e.getMessage()));
+            return true;
+        }
+    }
+
+    private void find(Entry entry) {
+        try {
+            OptionalInt id = source.registry().find(entry.subject, entry.contract);
+            isUnreachable = false;
+            if (id.isPresent()) {
+                setConfirmed(entry, id.getAsInt());
+            } else {
+                setUnavailable(entry, "the schema is not registered: run tailrace contracts publish");
+            }
+        } catch (RegistryUnavailableException e) {
+            setUnavailable(entry, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void setConfirmed(Entry entry, int id) {
+        if (entry.status instanceof Unavailable || !entry.isAnswered) {
+            LOG.info(
+                    "Schema confirmed: subject={} contract={} id={}; its waiting rows are delivered at their next retry",
+                    entry.subject,
+                    entry.contract.file(),
+                    id);
+        }
+        entry.withdrawn.remove(id);
+        entry.isAnswered = true;
+        entry.confirmedAt = clock.instant();
+        // Rows do not wait for the store. It ignores an unchanged id, so a failed write is made up for next time.
+        entry.status = new Known(id);
+        source.store().put(storeKey(entry), Integer.toString(id));
+    }
+
+    private void keepUnconfirmed(Entry entry, int id, String cause) {
+        if (entry.isAnswered) {
+            LOG.warn(
+                    "The registry cannot confirm a schema: subject={} contract={} id={}; its rows are delivered with"
+                            + " that id meanwhile: {}",
+                    entry.subject,
+                    entry.contract.file(),
+                    id,
+                    cause);
+        }
+        entry.isAnswered = false;
+        entry.status = new Known(id);
+    }
+
+    private void withdraw(Entry entry, int id) {
+        // First, because the store may block, and rows must not be sent with the id meanwhile.
+        entry.requestedAt = clock.millis();
+        entry.status = null;
+        entry.isAnswered = true;
+        entry.withdrawn.add(id);
+        metrics.recordLostSchemaId();
+        LOG.error(
+                "The registry has lost a schema, or given its id to another: subject={} contract={} id={}. It was last"
+                        + " confirmed {}. Consumers may misread the records with that id in topic {}. See"
+                        + " deploy/runbooks/TailraceDestinationDown.md",
+                entry.subject,
+                entry.contract.file(),
+                id,
+                entry.confirmedAt == null ? "before this router started" : "at " + entry.confirmedAt,
+                entry.topic);
+        source.store().put(storeKey(entry), "");
+    }
+
+    private static void setUnavailable(Entry entry, String detail) {
+        if (!(entry.status instanceof Unavailable)) {
+            LOG.warn(
+                    "Schema has no id: subject={} contract={}; its rows wait without using an attempt, other rows are"
+                            + " delivered: {}",
+                    entry.subject,
+                    entry.contract.file(),
+                    detail);
+        }
+        entry.status = new Unavailable(entry.subject, detail);
+    }
+
+    private OptionalInt storedId(Entry entry) {
+        return source.store().get(storeKey(entry)).filter(text -> text.matches("[0-9]{1,10}")).stream()
+                .mapToLong(Long::parseLong)
+                .filter(id -> id <= Integer.MAX_VALUE && !entry.withdrawn.contains((int) id))
+                .mapToInt(Math::toIntExact)
+                .findFirst();
+    }
+
+    private String storeKey(Entry entry) {
+        return "subject %s %s %s".formatted(source.url(), entry.subject, entry.contract.fingerprint());
+    }
+}

@@ -1,0 +1,32 @@
+package io.tailrace.router.routing;
+
+import io.tailrace.contract.format.Contract;
+
+/** Looks up the cached ids of schemas. Calls never block; the cache is filled in the background. */
+@FunctionalInterface
+public interface SchemaLookup {
+
+    /** For a router that encodes no destination. */
+    SchemaLookup NONE = (topic, contract) -> {
+        throw new IllegalStateException("bug in the router: topic " + topic + " is not encoded");
+    };
+
+    /** @param topic an encoded destination */
+    SchemaStatus of(String topic, Contract contract);
+
+    /** What is known of a contract's id in the registry. */
+    sealed interface SchemaStatus {}
+
+    /** Records can be encoded with this id. */
+    record Known(int id) implements SchemaStatus {}
+
+    /**
+     * The first lookup has not ended.
+     *
+     * @param recheckMillis the delay before it is worth asking again
+     */
+    record Unknown(String subject, long recheckMillis) implements SchemaStatus {}
+
+    /** The subject lacks the schema, or the registry has never answered for it. */
+    record Unavailable(String subject, String detail) implements SchemaStatus {}
+}

@@ -1,0 +1,188 @@
+package io.tailrace.system.operations;
+
+import static io.tailrace.system.fixture.BillingHandler.BILLING;
+import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
+import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.ContractsConfig;
+import io.tailrace.contract.format.Contract;
+import io.tailrace.contract.format.Formats;
+import io.tailrace.contract.format.Registry;
+import io.tailrace.contract.format.RegistryUnavailableException;
+import io.tailrace.contract.format.SchemaStore;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.FastPath;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.verify.Verdict;
+import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.RegistryServer;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** Tests contracts and an encoded destination with all parts, a subscription and a real registry. */
+@RealParts
+@Tag("ci")
+class ContractPipelineTest {
+
+    /** More than a key may queue, and more than a partition queues unpacked. */
+    private static final int BACKLOG = 600;
+
+    @Test
+    void encodedEventsOutlastAnOutageAndASchemaChange(Stack stack, @TempDir Path contracts) throws Exception {
+        RegistryServer registry = RegistryServer.shared();
+        writeAvro(contracts, "{\"name\": \"n\", \"type\": \"int\"}");
+        try (VerifiedPipeline shop = new VerifiedPipeline(
+                stack,
+                settings -> settings.subscription(BILLING, "sales.*")
+                        .with("subscriptions.billing.from", "earliest")
+                        .with("contracts.directory", contracts.toString())
+                        .section(
+                                "contracts.registry",
+                                Map.of(
+                                        "url", registry.url().toString(),
+                                        "topics", List.of(stack.namespace() + ".events.*"))))) {
+            shop.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            shop.app.insertEvents(SOLD, "k", 0, BACKLOG);
+            shop.app.insertEvents(SOLD, null, 0, BACKLOG);
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(shop.parts.health(PipelineStage.ROUTER).detail())
+                            .contains("tailrace contracts publish"));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(shop.parts.runFailing("status"))
+                            .contains("wait for a schema in the subject " + shop.sales + "-OrderPlaced"));
+
+            int first = publish(shop);
+            shop.awaitRecords(shop.sales, 2 * BACKLOG);
+            await("the id is stored")
+                    .atMost(TIMEOUT)
+                    .until(() -> stack.reader().read(shop.parts.topics().operations()).stream()
+                            .anyMatch(record -> TopicReader.text(record.key()).startsWith("schema/")));
+            registry.beginOutage();
+            shop.parts.stop(PipelineStage.ROUTER).start(PipelineStage.ROUTER);
+            shop.app.insertEvent(SOLD, "k", BACKLOG);
+            shop.startExecutor();
+            awaitEffects(shop, BACKLOG + 1);
+
+            registry.endOutage();
+            writeAvro(
+                    contracts,
+                    "{\"name\": \"n\", \"type\": \"int\"}, {\"name\": \"note\", \"type\": \"string\", \"default\": \"\"}");
+            int second = publish(shop);
+            shop.parts.stop(PipelineStage.ROUTER).start(PipelineStage.ROUTER);
+            shop.app.insertEvent(SOLD, "k", BACKLOG + 1);
+            awaitEffects(shop, BACKLOG + 2);
+
+            var records = shop.awaitRecords(shop.sales, 2 * BACKLOG + 2);
+            assertThat(records.stream().map(each -> ByteBuffer.wrap(each.value()).getInt(1)).distinct())
+                    .containsExactly(first, second);
+            registry.beginOutage();
+            shop.awaitClean(Topics.EVENTS, Map.of(Verdict.DELIVERED, 2L * BACKLOG + 2));
+
+            // A second copy of the first event, as the new schema would encode it: the bytes differ.
+            ByteBuffer.wrap(records.get(0).value()).putInt(1, second);
+            shop.copy(records.subList(0, 1), shop.sales, true);
+            shop.expectWrong("doubled events", List.of(UUID.fromString(TopicReader.header(records.get(0), "ce_id"))));
+        } finally {
+            registry.endOutage();
+        }
+    }
+
+    @Test
+    void violatingPayloadReachesNoHandlerUntilItsContractIsMended(Stack stack, @TempDir Path contracts)
+            throws Exception {
+        writeJsonSchema(contracts, 10);
+        try (VerifiedPipeline shop = new VerifiedPipeline(
+                stack,
+                settings -> settings.subscription(BILLING, "sales.*")
+                        .with("contracts.directory", contracts.toString()))) {
+            shop.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            shop.startExecutor();
+            UUID bad = shop.app.insertEvent(SOLD, null, 11);
+            assertThat(dispatchFast(shop, bad)).isEqualTo(FastPath.Outcome.NOT_TAKEN);
+            awaitDeadLetter(shop, "");
+
+            // The letter has no payload, because the contract has a secret. The mended row must not be checked instead.
+            stack.execute("UPDATE tailrace.outbox SET payload = '{\"n\": 1}'");
+            shop.parts.run("dlq replay --channel events " + bad);
+            awaitDeadLetter(shop, "1");
+            assertThat(shop.app.effects()).isEmpty();
+
+            writeJsonSchema(contracts, 20);
+            shop.parts.stop(PipelineStage.ROUTER).start(PipelineStage.ROUTER);
+            shop.parts.run("dlq replay --channel events " + bad);
+            await().atMost(TIMEOUT).until(() -> !shop.app.effects().isEmpty());
+            assertThat(shop.app.effects()).extracting(effect -> effect.n()).containsExactly(11);
+
+            shop.stopExecutor();
+            assertThat(dispatchFast(shop, shop.app.insertEvent(SOLD, null, 12))).isEqualTo(FastPath.Outcome.HANDLED);
+        }
+    }
+
+    private static void writeAvro(Path directory, String fields) throws IOException {
+        Files.writeString(
+                directory.resolve(SOLD + ".v1.avsc"),
+                "{\"type\": \"record\", \"name\": \"OrderPlaced\", \"fields\": [" + fields + "]}");
+    }
+
+    private static void writeJsonSchema(Path directory, int maximum) throws IOException {
+        Files.writeString(directory.resolve(SOLD + ".v1.schema.json"), """
+                {"type": "object", "properties": {
+                    "n": {"type": "integer", "maximum": %d}, "card": {"type": "string", "x-secret": true}}}""".formatted(maximum));
+    }
+
+    private static int publish(VerifiedPipeline shop) throws Exception {
+        ContractsConfig config = ContractsConfig.of(shop.parts.config());
+        Registry client = Formats.require("the test")
+                .registry(config.registry().orElseThrow(), SchemaStore.NONE, Clock.systemUTC());
+        Contract contract = config.contracts().all().get(0);
+        return await().atMost(TIMEOUT)
+                .ignoreException(RegistryUnavailableException.class)
+                .until(() -> client.publish(config.subject(shop.sales, contract), contract), id -> true);
+    }
+
+    private static FastPath.Outcome dispatchFast(VerifiedPipeline shop, UUID id) {
+        PGSimpleDataSource database = new PGSimpleDataSource();
+        database.setUrl(shop.stack.jdbcUrl());
+        Handlers handlers = Handlers.builder().add(new BillingHandler()).build();
+        try (FastPath fast =
+                new FastPath(shop.parts.config(), BILLING, handlers, new SimpleMeterRegistry(), Clock.systemUTC())) {
+            return fast.dispatch(database, List.of(id)).get(0).outcome();
+        }
+    }
+
+    private static void awaitEffects(VerifiedPipeline shop, int count) throws Exception {
+        await().atMost(TIMEOUT).until(() -> shop.app.effects().size() >= BACKLOG + count);
+        assertThat(shop.app.effectsOf("k"))
+                .isEqualTo(IntStream.range(0, count).boxed().toList());
+    }
+
+    private static void awaitDeadLetter(VerifiedPipeline shop, String replays) {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            List<DeadLetter> letters = shop.parts.deadLetters().list(Topics.EVENTS, DeadLetterFilter.ALL);
+            assertThat(letters).extracting(DeadLetter::reason).containsExactly("contract-violated");
+            assertThat(letters.get(0).headers().text(HeaderName.REPLAY_COUNT).orElse(""))
+                    .isEqualTo(replays);
+        });
+    }
+}
