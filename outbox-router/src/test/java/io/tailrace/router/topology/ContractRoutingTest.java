@@ -10,9 +10,11 @@ import io.tailrace.contract.format.Formats;
 import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.WireSize;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.contract.route.PartitionKey;
 import io.tailrace.router.routing.ContractCheck;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.SchemaLookup;
@@ -22,6 +24,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -64,7 +67,8 @@ class ContractRoutingTest {
                                 new Rule("plain.*", PLAIN),
                                 new Rule("ledger.*", PLAIN).with(OnDeadLetter.HALT_KEY),
                                 new Rule("sales.*", ENCODED),
-                                BOTH)),
+                                new Rule(
+"both.*", Optional.of(ENCODED), Optional.of(PLAIN), PartitionKey.ORDERING_KEY, Optional.empty(), OnDeadLetter.CONTINUE, true))),
                 new RedactConfig(Map.of("both.*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE),
                 new ContractCheck(
                         contracts,
