@@ -15,6 +15,7 @@ import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.CommandsVerbs;
 import io.tailrace.cli.verbs.ConfigVerbs;
 import io.tailrace.cli.verbs.ConsoleVerb;
+import io.tailrace.cli.verbs.ContractsVerbs;
 import io.tailrace.cli.verbs.DbVerbs;
 import io.tailrace.cli.verbs.DlqVerbs;
 import io.tailrace.cli.verbs.EngineVerbs;
@@ -91,7 +92,7 @@ final class Tailrace extends Verb {
             new Task("Check and recover", List.of(VerifyVerb.class, ReconcileVerb.class, EngineVerbs.class)),
             new Task(
                     "Set up and run",
-                    List.of(ConfigVerbs.class, DbVerbs.class, RoutesVerbs.class, RunVerb.class, ConsoleVerb.class)),
+                    List.of(ConfigVerbs.class, DbVerbs.class, RoutesVerbs.class, ContractsVerbs.class, RunVerb.class, ConsoleVerb.class)),
             TRYING,
             new Task("About this program", List.of(VersionVerb.class, CompletionVerb.class, HelpCommand.class)));
 

@@ -1,13 +1,16 @@
 package io.tailrace.cli.dev;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.embedded.Directories;
 import io.tailrace.embedded.LocalPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -41,12 +44,29 @@ final class ApplicationConfig {
                 .put("state-directory", data.resolve("state").toString().replace("${", "$${"))
                 .put("instance-id", "dev");
         root.putObject("http").put("enabled", false);
+        writeContracts(data.resolve("copied-contracts"), root);
         // JSON is YAML.
         String text = HEADER.formatted(postgres, kafka) + root.toPrettyString() + "\n";
         Files.deleteIfExists(file);
         Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         Files.writeString(file, text);
         return file;
+    }
+
+    /** The application sends its contract files with its settings, because they may be on its class path. */
+    private static void writeContracts(Path directory, ObjectNode root) throws IOException {
+        Directories.delete(directory);
+        JsonNode files = root.remove("x-contract-files");
+        if (files == null) {
+            return;
+        }
+        for (Map.Entry<String, JsonNode> each : files.properties()) {
+            Path file = directory.resolve(each.getKey());
+            Files.createDirectories(file.getParent());
+            Files.writeString(file, each.getValue().asText());
+        }
+        root.withObjectProperty("contracts")
+                .put("directory", directory.toAbsolutePath().toString().replace("${", "$${"));
     }
 
     private static int ifFree(int port, int otherwise) {

@@ -1,6 +1,7 @@
 package io.tailrace.cli.options;
 
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.ReloadingCredentials;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;
@@ -90,7 +91,18 @@ public class ConfigOption {
      * @throws InvalidConfigException with all problems found
      */
     public final TailraceConfig read() {
-        TailraceConfig all = ConfigFile.read(file());
+        return select(ConfigFile.read(file()));
+    }
+
+    /** Like {@link #read}, for a verb that brings its own contracts and shows no payload. */
+    public final TailraceConfig readWithoutContracts() {
+        TailraceConfig all =
+                ConfigFile.read(file().toString(), ConfigFile.readText(file()), root -> root.remove("contracts"));
+        ReloadingCredentials.allowConfiguredOAuth(all.kafka());
+        return select(all);
+    }
+
+    private TailraceConfig select(TailraceConfig all) {
         hasSeveralSources = all.sources().size() > 1;
         return all.of(selectSources(all));
     }

@@ -127,6 +127,24 @@ class ConfigReloaderTest {
     }
 
     @Test
+    void contractsChangeOnlyByARestart() throws Exception {
+        Path contract = Files.writeString(directory.resolve("sales.paid.v1.schema.json"), "{}");
+        String contracts = "contracts: {directory: '%s'}\n".formatted(directory);
+        Path file = Files.writeString(write("sales"), text("sales") + contracts);
+        try (ConfigReloader reloader = reloader(file, NEVER)) {
+            Files.writeString(contract, "{\"type\": \"object\"}");
+            reloader.requestReload();
+            assertThat(next(logged)).startsWith("WARN").contains("contracts.directory", "restart");
+
+            Files.writeString(contract, "{\"properties\": {\"card\": {\"x-secret\": true}}}");
+            Files.writeString(file, text("sales-2") + contracts);
+            reloader.requestReload();
+            assertThat(next(logged)).startsWith("ERROR").contains("secrets that contracts mark", "NOT hidden");
+            assertThat(applied).isEmpty();
+        }
+    }
+
+    @Test
     void requestedReloadReportsThatNothingHasChanged() throws Exception {
         try (ConfigReloader reloader = reloader(write("sales"), NEVER)) {
             reloader.requestReload();

@@ -121,7 +121,8 @@ final class ConnectorSettings {
     private TailraceConfig read(Map<String, String> overrides) {
         Properties properties = new Properties();
         given.forEach((key, value) -> {
-            if (key.startsWith(PREFIX)) {
+            // The engine needs no contracts, and a REST client must not make the worker read a directory.
+            if (key.startsWith(PREFIX) && !key.startsWith(PREFIX + "contracts.")) {
                 // Only the worker's config providers may resolve placeholders: they limit what a REST client can read.
                 properties.setProperty(key.substring(PREFIX.length()), value.replace("${", "$${"));
             }

@@ -58,6 +58,14 @@ class ConnectorSettingsTest {
     }
 
     @Test
+    void ignoresContracts() throws IOException {
+        Map<String, String> properties = shipped("tailrace-capture.json");
+        properties.put("tailrace.contracts.directory", "only-where-routers-run");
+
+        assertThat(new ConnectorSettings(properties).problems()).isEmpty();
+    }
+
+    @Test
     void opensNoPortUnasked() throws IOException {
         Map<String, String> properties = shipped("tailrace-capture.json");
         properties.remove("tailrace.http.port");

@@ -140,8 +140,12 @@ final class Rows {
     }
 
     List<PublishedEvent> events(Connection connection) throws SQLException {
-        String sql = "SELECT id, event_name, %s, event_version FROM %s WHERE id <> ALL (?) ORDER BY occurred_at, id";
-        return list(connection, sql.formatted(CONTENT_COLUMNS, outbox), Rows::readEvent, array(connection, ignored));
+        return events(connection, "id, event_name, event_version, " + CONTENT_COLUMNS, Rows::readEvent);
+    }
+
+    <T> List<T> events(Connection connection, String columns, ResultMapper<T> reader) throws SQLException {
+        String sql = "SELECT %s FROM %s WHERE id <> ALL (?) ORDER BY occurred_at, id";
+        return list(connection, sql.formatted(columns, outbox), reader, array(connection, ignored));
     }
 
     /** @param by the latest due time to include; null for the database's current time */
@@ -251,7 +255,7 @@ final class Rows {
                 readContent(row));
     }
 
-    private static OptionalInt readVersion(ResultSet row) throws SQLException {
+    static OptionalInt readVersion(ResultSet row) throws SQLException {
         Integer version = row.getObject("event_version", Integer.class);
         return version == null ? OptionalInt.empty() : OptionalInt.of(version);
     }

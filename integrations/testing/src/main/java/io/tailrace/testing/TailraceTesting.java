@@ -4,8 +4,10 @@ import io.tailrace.client.Command;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.schedule.Occurrence;
@@ -50,6 +52,7 @@ public final class TailraceTesting {
     private final PayloadCodec codec;
     private final TailraceClient client;
     private final Rows queries;
+    private final ContractCheck contracts;
     private final TestExecutor executor;
     private final TestSchedules schedules;
     private final TestSubscriptions subscriptions;
@@ -69,6 +72,8 @@ public final class TailraceTesting {
         this.client =
                 TailraceClient.builder().tables(tables).origin(builder.origin).build();
         this.queries = new Rows(tables);
+        this.contracts = new ContractCheck(
+                Objects.requireNonNullElse(builder.contracts, ContractsConfig.of(config).contracts()), queries);
         this.subscriptions = new TestSubscriptions(handlers.events(), config.subscriptions());
         var runner = new TestRowRunner(connection, queries, handlers, tables, config.executor(), subscriptions, clock);
         this.executor = new TestExecutor(handlers, runner, transactions, session);
@@ -121,10 +126,13 @@ public final class TailraceTesting {
 
     /**
      * Returns the outbox rows visible to this connection, in insertion order. Events sent as WAL messages are not
-     * included.
+     * included. Fails if one of them breaks its {@linkplain Builder#contracts contract}, as {@link #drain()} does.
      */
     public Found<PublishedEvent> published() throws SQLException {
-        return new Found<>("event published", executor.read(() -> queries.events(connection)));
+        return new Found<>("event published", executor.read(() -> {
+            contracts.assertKept(connection);
+            return queries.events(connection);
+        }));
     }
 
     /** Returns the published events with the given name. */
@@ -159,6 +167,7 @@ public final class TailraceTesting {
         requireTransaction();
         Instant start = now();
         return executor.drain(() -> schedules.insertDue(start), () -> {
+            contracts.assertKept(connection);
             List<Rows.Due> due = new ArrayList<>(queries.findDue(connection, clock.fixedTime()));
             if (withEvents) {
                 due.addAll(subscriptions.findDue(connection, queries, now()));
@@ -302,6 +311,7 @@ public final class TailraceTesting {
         private List<Schedule> schedules = List.of();
         private OriginProvider origin = () -> Origin.NONE;
         private TailraceConfig config = DEFAULTS;
+        private @Nullable Contracts contracts;
         private @Nullable Boolean drainEvents;
         private TestTransactions transactions = new TestTransactions() {};
 
@@ -339,10 +349,16 @@ public final class TailraceTesting {
             return this;
         }
 
-        /** Replaces the tables, schedules, subscriptions and executor settings. The connections are not used. */
+        /** Replaces tables, schedules, subscriptions, contracts and executor settings. No connection is used. */
         public Builder config(TailraceConfig settings) {
             this.config = settings;
             return tables(settings.sources().get(0).tables()).schedules(settings.schedules());
+        }
+
+        /** Checks events against the contracts in a directory or {@code classpath:} location, as a router does. */
+        public Builder contracts(String location) {
+            this.contracts = ContractCheck.load(location);
+            return this;
         }
 
         /**

@@ -618,12 +618,12 @@ public final class ConfigKeys {
             "",
             "The address of a Confluent-compatible schema registry. Only encoded topics need one, whether you"
                     + " send or receive them.");
-    static final ConfigKey<String> REGISTRY_TOPICS = optional(
+    static final ConfigKey<String> REGISTRY_TOPICS = key(
             "contracts.registry.topics",
-            ValueType.NAMES,
-            NOT_SET,
-            "The destinations whose events the router encodes, where `*` stands for any text. Each event that"
-                    + " goes there needs a contract. Other destinations get the JSON.");
+            ValueType.COMMA_SEPARATED,
+            "",
+            "A list of the destinations whose events the router encodes, where `*` stands for any text. Each event"
+                    + " that goes there needs a contract. Other destinations get the JSON.");
     static final ConfigKey<Subjects> REGISTRY_SUBJECTS = key(
             "contracts.registry.subjects",
             ValueType.oneOf(Subjects.class),

@@ -53,6 +53,7 @@ public final class ConfigReader {
         Map<String, Object> tree = new AutoValues(report.keys, report.placeholders).without("", written);
         Value<TailraceConfig> config = readConfig(
                 ConfigSection.root(tree, report),
+                surroundings,
                 handlers -> new StatedSettings(report.keys, tree, surroundings, handlers));
         List<Problem> problems = report.problems();
         if (!problems.isEmpty()) {
@@ -63,7 +64,7 @@ public final class ConfigReader {
     }
 
     /**
-     * Reads a configuration that was built in code. Placeholders find no variables or files.
+     * Reads a configuration that was built in code. Placeholders find no variables or files, but contracts are loaded.
      *
      * @throws IllegalStateException if the configuration is invalid
      */
@@ -84,7 +85,7 @@ public final class ConfigReader {
     }
 
     private static Value<TailraceConfig> readConfig(
-            ConfigSection root, Function<HandlerSettings, StatedSettings> stated) {
+            ConfigSection root, Surroundings surroundings, Function<HandlerSettings, StatedSettings> stated) {
         Value<Namespace> namespace =
                 root.build(ConfigKeys.NAMESPACE, () -> new Namespace(root.get(ConfigKeys.NAMESPACE)));
         Value<List<SourceConfig>> sources = SourceConfigReader.read(root);
@@ -103,7 +104,7 @@ public final class ConfigReader {
         Value<ExecutorConfig> executor = readExecutor(executorSection, retry, handlers);
         InboundReader.check(root.section("inbound"), namespace, sources, router, subscriptionSections.keySet());
         List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
-        Value<ContractsConfig> contracts = ContractsReader.read(root.section("contracts"));
+        Value<ContractsConfig> contracts = ContractsReader.read(root.section("contracts"), surroundings);
         Value<RedactConfig> redact = readRedact(root.section("redact"));
         Value<RetentionConfig> retention = readRetention(root.section("retention"));
         Value<VerifyConfig> verify = readVerify(root.section("verify"));

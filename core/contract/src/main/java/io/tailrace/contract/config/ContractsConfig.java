@@ -21,14 +21,16 @@ public final class ContractsConfig {
     }
 
     static final ContractsConfig NONE =
-            new ContractsConfig(Contracts.NONE, Optional.empty(), List.of(), Subjects.TOPIC_RECORD);
+            new ContractsConfig("", Contracts.NONE, Optional.empty(), List.of(), Subjects.TOPIC_RECORD);
 
+    private final String directory;
     private final Contracts contracts;
     private final Optional<RegistrySettings> registry;
     private final List<String> topics;
     private final Subjects subjects;
 
-    ContractsConfig(Contracts contracts, Optional<RegistrySettings> registry, List<String> topics, Subjects subjects) {
+    ContractsConfig(String directory, Contracts contracts, Optional<RegistrySettings> registry, List<String> topics, Subjects subjects) {
+        this.directory = directory;
         this.contracts = contracts;
         this.registry = registry;
         this.topics = List.copyOf(topics);
@@ -38,6 +40,11 @@ public final class ContractsConfig {
     /** No method of {@link TailraceConfig} does this, because its signatures are released API. */
     public static ContractsConfig of(TailraceConfig config) {
         return config.stated().contracts();
+    }
+
+    /** Returns the value of {@code contracts.directory}, which may be empty. */
+    public String directory() {
+        return directory;
     }
 
     /** Returns {@link Contracts#NONE} if no directory is configured. */

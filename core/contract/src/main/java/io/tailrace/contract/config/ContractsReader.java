@@ -2,7 +2,6 @@ package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.ValueType.InvalidValueException;
-import io.tailrace.contract.format.ContractFiles;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.format.RegistrySettings;
@@ -19,22 +18,22 @@ final class ContractsReader {
 
     private ContractsReader() {}
 
-    static Value<ContractsConfig> read(ConfigSection section) {
+    static Value<ContractsConfig> read(ConfigSection section, Surroundings surroundings) {
         ConfigSection registry = section.section("registry");
-        Value<Contracts> contracts = load(section);
+        Value<Contracts> contracts = load(section, surroundings);
         Optional<RegistrySettings> settings = readRegistry(registry);
         List<String> topics = readTopics(registry);
         if (!topics.isEmpty() && isEmpty(section, ConfigKeys.CONTRACTS_DIRECTORY)) {
             registry.report("topics", "needs contracts.directory, because events are encoded by their contracts");
         }
         return section.build(() ->
-                new ContractsConfig(contracts.get(), settings, topics, registry.get(ConfigKeys.REGISTRY_SUBJECTS)));
+                new ContractsConfig(section.get(ConfigKeys.CONTRACTS_DIRECTORY), contracts.get(), settings, topics, registry.get(ConfigKeys.REGISTRY_SUBJECTS)));
     }
 
-    private static Value<Contracts> load(ConfigSection section) {
+    private static Value<Contracts> load(ConfigSection section, Surroundings surroundings) {
         String location = section.value(ConfigKeys.CONTRACTS_DIRECTORY).orElse("");
         try {
-            return Value.of(location.isEmpty() ? Contracts.NONE : ContractFiles.load(location));
+            return Value.of(location.isEmpty() ? Contracts.NONE : surroundings.contracts(location));
         } catch (InvalidContractException e) {
             e.problems().forEach(problem -> section.report(ConfigKeys.CONTRACTS_DIRECTORY.name(), problem));
             return Value.missing();
@@ -42,9 +41,10 @@ final class ContractsReader {
     }
 
     private static List<String> readTopics(ConfigSection registry) {
-        List<String> topics = registry.has(ConfigKeys.REGISTRY_TOPICS.name())
-                ? registry.strings(ConfigKeys.REGISTRY_TOPICS).orElse(List.of())
-                : List.of();
+        List<String> topics = Stream.of(registry.value(ConfigKeys.REGISTRY_TOPICS).orElse("").split(",", -1))
+                .map(String::strip)
+                .filter(topic -> !topic.isEmpty())
+                .toList();
         topics.stream()
                 .filter(topic -> !topic.matches("[A-Za-z0-9._*-]+"))
                 .forEach(topic -> registry.report(
@@ -59,8 +59,7 @@ final class ContractsReader {
         ssl.putAll(sslSection.fileBackedValues());
         Optional<Secret> authorization = readAuthorization(registry);
         if (isEmpty(registry, ConfigKeys.REGISTRY_URL)) {
-            if (Stream.of(registry.has("topics"), authorization.isPresent(), !ssl.isEmpty())
-                    .anyMatch(isSet -> isSet)) {
+            if (!isEmpty(registry, ConfigKeys.REGISTRY_TOPICS) || authorization.isPresent() || !ssl.isEmpty()) {
                 registry.report("url", "is missing; the other keys of contracts.registry need it");
             }
             return Optional.empty();

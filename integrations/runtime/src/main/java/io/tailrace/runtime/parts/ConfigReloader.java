@@ -3,6 +3,7 @@ package io.tailrace.runtime.parts;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.Settings;
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * Reloads the routes when the configuration file changes or SIGHUP arrives. Other changes need a restart and are
  * logged.
  *
- * <p>An invalid file is rejected and logged once. So is a file that changes {@code redact}: routers and executors
+ * <p>An invalid file is rejected and logged once. So is a file that changes {@code redact}, also through the
+ * secrets of contracts: routers and executors
  * cannot switch at the same moment, and a new route must not take effect without its redaction.
  *
  * <p>Changes are detected by content, not by modification time, because mounted files are swapped through links and
@@ -158,8 +160,8 @@ public final class ConfigReloader implements AutoCloseable {
     private void apply(TailraceConfig next, boolean isRequested) {
         if (!next.redact().equals(running.redact())) {
             throw new StartRefused(
-                    "the configuration section redact has changed, which requires a restart: until then the added secret fields are NOT hidden anywhere. "
-                            + "Restart routers and executors, or revert redact to reload only the routes");
+                    "the configuration section redact has changed, or the secrets that contracts mark, which requires a restart: until then the added secret fields are NOT hidden anywhere. "
+                            + "Restart routers and executors, or revert that change to reload only the routes");
         }
         RouterConfig before = running.router();
         RouterConfig router = withReloadableSettings(before, next);
@@ -182,11 +184,15 @@ public final class ConfigReloader implements AutoCloseable {
         List<String> restartKeys = Settings.changedKeys(running, next).stream()
                 .filter(key -> !key.startsWith("router.routes.") && !key.startsWith("router.retry."))
                 .toList();
+        boolean contractsChanged = !fingerprintsOf(next).equals(fingerprintsOf(running));
+        if (contractsChanged) {
+            LOG.warn("The files in contracts.directory have changed, which requires a restart");
+        }
         if (!restartSections.isEmpty()) {
             LOG.warn("Configuration changes require a restart: sections={}", restartSections);
         } else if (!restartKeys.isEmpty()) {
             LOG.warn("Configuration changes require a restart: keys={}", restartKeys);
-        } else if (isRequested && !routesChanged) {
+        } else if (isRequested && !routesChanged && !contractsChanged) {
             LOG.info("Configuration read again, nothing has changed");
         }
     }
@@ -197,6 +203,12 @@ public final class ConfigReloader implements AutoCloseable {
      */
     static RouterConfig withReloadableSettings(RouterConfig before, TailraceConfig next) {
         return before.with(next.router().routes(), next.router().retry());
+    }
+
+    private static List<String> fingerprintsOf(TailraceConfig config) {
+        return ContractsConfig.of(config).contracts().all().stream()
+                .map(contract -> contract.file() + " " + contract.fingerprint())
+                .toList();
     }
 
     private static Map<String, Object> sectionsOf(TailraceConfig config) {

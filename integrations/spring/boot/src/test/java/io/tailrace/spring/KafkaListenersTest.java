@@ -254,6 +254,20 @@ class KafkaListenersTest {
     }
 
     @Test
+    void waitsAtAnEncodedRecordAndSaysWhatReadsIt(Stack stack) {
+        try (var producer = producer(stack, Map.of())) {
+            send(producer, order(1), "ce_type=sales.paid", "tailrace-encoded=application/json");
+        }
+        var listener = new Typed();
+        application(stack)
+                .withBean(ObjectMapper.class, ObjectMapper::new)
+                .withBean(Typed.class, () -> listener)
+                .run(context -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !listener.seen.isEmpty()));
+        assertThat(listener.seen).isEmpty();
+        assertThat(log).allSatisfy(line -> assertThat(line).contains("encoded for a schema registry", "@OnEvent"));
+    }
+
+    @Test
     void defaultMethodAndOwnErrorHandlerTakeTheRest(Stack stack) {
         try (var producer = producer(stack, Map.of())) {
             send(producer, order(1), "ce_type=sales.shipped");

@@ -4,6 +4,7 @@ import static io.tailrace.spring.AutoConfigurationTest.OFFLINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.OutboxMode;
@@ -75,6 +76,30 @@ class SettingsTest {
             assertThat(executor.webhooks())
                     .hasEntrySatisfying(
                             "crm.sync", hook -> assertThat(hook.headers()).containsOnlyKeys("X-Api_Key"));
+        });
+    }
+
+    @Test
+    void loadsContractsForThePartsAndForTests() throws IOException {
+        Files.writeString(
+                directory.resolve("sales.paid.v1.schema.json"), "{\"properties\": {\"card\": {\"x-secret\": true}}}");
+        application("""
+                tailrace.contracts:
+                  directory: "%s"
+                  registry:
+                    url: https://registry.invalid
+                    topics: [sales, "*.avro"]
+                    subjects: TOPIC
+                    ssl.truststore.location: /etc/registry.p12
+                """.formatted(directory)).withPropertyValues(REQUIRED).run(context -> {
+            var config = context.getBean(TailraceConfig.class);
+            var contracts = ContractsConfig.of(config);
+            assertThat(config.redact().events()).containsOnlyKeys("sales.paid");
+            assertThat(contracts.encodedTopics()).containsExactly("sales", "*.avro");
+            assertThat(contracts.registry().orElseThrow().ssl()).containsOnlyKeys("truststore.location");
+            var settings = new SpringSettings(context.getEnvironment());
+            assertThat(ContractsConfig.of(settings.forTest()).contracts().all()).hasSize(1);
+            assertThat(ContractsConfig.of(settings.forClient()).contracts().all()).isEmpty();
         });
     }
 

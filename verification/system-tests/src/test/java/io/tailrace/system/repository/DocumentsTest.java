@@ -7,6 +7,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.Surroundings;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
@@ -69,6 +70,11 @@ class DocumentsTest {
         public String file(String path) {
             // Fits a signing secret as well as a password.
             return "whsec_" + "A".repeat(32);
+        }
+
+        @Override
+        public Contracts contracts(String location) {
+            return Contracts.NONE;
         }
     }
 

@@ -81,6 +81,12 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
     }
 
     private Object read(ConsumerRecord<?, ?> record, Class<?> type) {
+        if (EventHeaders.text(record, HeaderName.ENCODED).isPresent()) {
+            throw new Unreadable(
+                    "it is encoded for a schema registry, and this listener reads JSON; handle it with @OnEvent, or use"
+                            + " a container factory with the registry's deserializer",
+                    null);
+        }
         Object event;
         try {
             event = record.value() instanceof byte[] payload ? reader.read(payload, type) : null;

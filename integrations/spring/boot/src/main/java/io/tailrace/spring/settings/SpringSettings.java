@@ -270,13 +270,22 @@ public final class SpringSettings {
 
     /** Reads the tables and the outbox mode, which is all that a client needs. The other settings are dummies. */
     public TailraceConfig forClient() {
+        return withDummies(List.of(List.of("outbox")));
+    }
+
+    /** Like {@link #forClient}, with the contracts against which a test checks events. */
+    public TailraceConfig forTest() {
+        return withDummies(List.of(List.of("outbox"), List.of("contracts", "directory")));
+    }
+
+    private TailraceConfig withDummies(List<List<String>> kept) {
         Map<String, Object> all = new HashMap<>();
         applyTo(all);
         Map<String, Object> root = new HashMap<>(DUMMIES);
         Object source =
                 all.containsKey("source") ? all.get("source") : SettingsTree.get(all, List.<Object>of("sources", 0));
         SettingsTree.put(root, List.of("source", "tables"), SettingsTree.get(source, List.of("tables")));
-        SettingsTree.put(root, List.of("outbox"), all.get("outbox"));
+        kept.forEach(path -> SettingsTree.put(root, path, SettingsTree.get(all, path)));
         return validate(root);
     }
 

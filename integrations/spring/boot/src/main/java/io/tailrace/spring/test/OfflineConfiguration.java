@@ -2,6 +2,7 @@ package io.tailrace.spring.test;
 
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.spring.TailraceMigrationAutoConfiguration;
+import io.tailrace.spring.settings.SettingsTree;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +41,7 @@ public class OfflineConfiguration {
                 root.put("source", source);
                 root.put("kafka", Map.of("bootstrap-servers", "unused.invalid:9092"));
                 root.remove("outbox");
+                SettingsTree.put(root, List.of("contracts", "registry"), null);
                 if (root.get("schedules") instanceof Map<?, ?> schedules) {
                     root.put("schedules", withoutSources(schedules));
                 }

@@ -55,7 +55,7 @@ class TailraceTestAutoConfiguration {
                 .transactions(session)
                 .handlers(handlers)
                 .origin(origin)
-                .config(config.getIfAvailable(() -> new SpringSettings(environment).forClient()))
+                .config(config.getIfAvailable(() -> new SpringSettings(environment).forTest()))
                 .build();
     }
 

@@ -2,7 +2,11 @@ package io.tailrace.spring.dev;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.Surroundings;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.ContractFiles;
+import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.config.YamlTree;
@@ -60,7 +64,7 @@ final class LocalSettings {
 
     /** @throws StartRefused with all problems of the settings */
     String namespace() {
-        return validate(childTree());
+        return validate(childTree()).namespace().value();
     }
 
     /**
@@ -70,7 +74,11 @@ final class LocalSettings {
      */
     String forChild() {
         Map<String, Object> root = childTree();
-        validate(root);
+        String contracts = ContractsConfig.of(validate(root)).directory();
+        if (!contracts.isEmpty()) {
+            // The child has another class path. It must also be replaced when a file has changed.
+            root.put("x-contract-files", readContracts(contracts));
+        }
         // The child writes its settings to a file. It runs no executor, and webhooks have secrets.
         SettingsTree.put(root, List.of("executor", "webhooks"), null);
         if (root.get("subscriptions") instanceof Map<?, ?> subscriptions) {
@@ -104,14 +112,23 @@ final class LocalSettings {
         return root;
     }
 
-    /** Returns the namespace. */
-    private String validate(Map<String, Object> root) {
-        String namespace = ConfigReader.read(root, lines, new ThisMachine())
-                .match(config -> config.namespace().value(), problems -> {
+    private static Map<String, String> readContracts(String location) {
+        Map<String, String> texts = new LinkedHashMap<>();
+        try {
+            ContractFiles.read(location).forEach((path, content) -> texts.put(path, content.utf8()));
+        } catch (InvalidContractException e) {
+            throw new StartRefused(e.problems());
+        }
+        return texts;
+    }
+
+    private TailraceConfig validate(Map<String, Object> root) {
+        TailraceConfig config = ConfigReader.read(root, lines, new ThisMachine())
+                .match(valid -> valid, problems -> {
                     throw properties.refusal(file, problems);
                 });
         properties.requireKnown();
-        return namespace;
+        return config;
     }
 
     private static void fit(Map<String, Object> root, ServersProcess.Addresses local) {

@@ -90,6 +90,14 @@ class ActivationTest {
     }
 
     @Test
+    void sendsTheContractFilesToTheChild(@TempDir Path contracts) throws IOException {
+        Files.writeString(contracts.resolve("sales.paid.v1.schema.json"), "{}\n");
+        TestPropertyValues.of("tailrace.contracts.directory=" + contracts).applyTo(context);
+        assertThat(new LocalSettings(context, "dev").forChild())
+                .contains("\"x-contract-files\":{\"sales.paid.v1.schema.json\":\"{}\\n\"}");
+    }
+
+    @Test
     void reportsAllMistakesBeforeAnythingStarts() {
         TestPropertyValues.of("tailrace.namespace=../up", "tailrace.router.thraeds=2")
                 .applyTo(context);
