@@ -52,7 +52,7 @@ class ContractCheckTest {
                         (DEFAULT, 'sales.paid', '{"cents": 1}', NULL),
                         (DEFAULT, 'sales.other', '1', NULL),
                         ('%s', 'sales.paid', '1', '{"%s": "%s"}')""".formatted(id, Received.HEADER, mark.text()));
-            assertThat(testing.published().all()).hasSize(3);
+            assertThat(testing.published()).hasSize(3);
 
             connection.rollback();
             insert(connection, "(event_name, payload_binary) VALUES ('sales.paid', '{}'), ('sales.paid.v2', NULL)");
