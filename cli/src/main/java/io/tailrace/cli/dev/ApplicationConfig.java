@@ -53,7 +53,7 @@ final class ApplicationConfig {
         return file;
     }
 
-    /** The application sends its contract files with its settings, because they may be on its class path. */
+    /** The application sends its contract files in base64 with its settings, because they may be on its class path. */
     private static void writeContracts(Path directory, ObjectNode root) throws IOException {
         Directories.delete(directory);
         JsonNode files = root.remove("x-contract-files");
@@ -63,7 +63,7 @@ final class ApplicationConfig {
         for (Map.Entry<String, JsonNode> each : files.properties()) {
             Path file = directory.resolve(each.getKey());
             Files.createDirectories(file.getParent());
-            Files.writeString(file, each.getValue().asText());
+            Files.write(file, each.getValue().binaryValue());
         }
         root.withObjectProperty("contracts")
                 .put("directory", directory.toAbsolutePath().toString().replace("${", "$${"));

@@ -6,7 +6,9 @@ import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.format.Contract;
 import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,12 +21,16 @@ class ApplicationConfigTest {
             Path config = ApplicationConfig.write(data, """
                     {"namespace": "shop", "source": {"database": "app", "user": "app"},
                      "contracts": {"directory": "classpath:contracts"},
-                     "x-contract-files": {"%s": "{\\"$ref\\": \\"types/any.json\\"}", "types/any.json": "{}"}}
-                    """.formatted(file));
+                     "x-contract-files": {"%s": "%s", "types/any.json": "%s"}}
+                    """.formatted(file, base64("{\"$ref\": \"types/any.json\"}"), base64("{}")));
 
             assertThat(ContractsConfig.of(ConfigFile.read(config)).contracts().all())
                     .map(Contract::file)
                     .containsExactly(file);
         }
+    }
+
+    private static String base64(String text) {
+        return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
     }
 }

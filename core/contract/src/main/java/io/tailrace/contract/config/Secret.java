@@ -1,11 +1,12 @@
 package io.tailrace.contract.config;
 
+import io.tailrace.contract.format.RegistrySettings;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Wraps a configuration value, such as a password, so that it is never printed or logged. */
-public final class Secret {
+public final class Secret implements RegistrySettings.Credential {
 
     private final String value;
 
@@ -39,6 +40,7 @@ public final class Secret {
     }
 
     /** Rereads a changing value for a new login. Returns the last known value while it is unreadable. */
+    @Override
     public String current() {
         reread.get().ifPresent(read -> latest = read);
         return latest;

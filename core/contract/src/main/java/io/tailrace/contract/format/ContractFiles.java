@@ -44,12 +44,7 @@ public final class ContractFiles {
 
     /** Reads and compiles a directory, which must have at least one contract. */
     public static Contracts load(String location) throws InvalidContractException {
-        Contracts contracts = compile(read(location));
-        if (contracts.all().isEmpty()) {
-            throw new InvalidContractException(location + " holds no contract; name each file after its event and"
-                    + " version, such as sales.order-placed.v1.schema.json, .avsc or .proto");
-        }
-        return contracts;
+        return compile(read(location));
     }
 
     /** Like {@link Formats#load}, but reports a missing module as a problem. */
@@ -63,7 +58,8 @@ public final class ContractFiles {
 
     /**
      * Returns the files by their paths within the directory. Links are followed and names that begin with a dot are left
-     * out, so that a Kubernetes ConfigMap gives each file once.
+     * out, so that a Kubernetes ConfigMap gives each file once. A file at the top that is no schema is listed without its
+     * content, so that a contract with a wrong ending can be refused.
      *
      * @param location a path, or {@code classpath:} and a resource's name; the latter unites all directories of that name
      */
@@ -108,7 +104,7 @@ public final class ContractFiles {
             if (entry.getName().startsWith(prefix)) {
                 String path = entry.getName().substring(prefix.length());
                 if (isWanted(path)) {
-                    add(path, jar.getInputStream(entry));
+                    add(path, isSchema(path) ? jar.getInputStream(entry) : InputStream.nullInputStream());
                 }
             }
         }
@@ -128,8 +124,9 @@ public final class ContractFiles {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 // A broken link is opened too, so that a lost contract is an error.
-                if (isWanted(pathOf(file)) && !attributes.isOther()) {
-                    add(pathOf(file), Files.newInputStream(file));
+                String path = pathOf(file);
+                if (isWanted(path) && !attributes.isOther()) {
+                    add(path, isSchema(path) ? Files.newInputStream(file) : InputStream.nullInputStream());
                 }
                 return FileVisitResult.CONTINUE;
             }
@@ -144,7 +141,12 @@ public final class ContractFiles {
 
     /** Of two files with one path, the first counts, as it does for a class loader. */
     private boolean isWanted(String path) {
-        return SCHEMA.matcher(path).matches() && !isHidden(path) && !files.containsKey(path);
+        boolean isAtTop = !path.isEmpty() && !path.contains("/");
+        return (isAtTop || isSchema(path)) && !isHidden(path) && !files.containsKey(path);
+    }
+
+    private static boolean isSchema(String path) {
+        return SCHEMA.matcher(path).matches();
     }
 
     private static boolean isHidden(String path) {
@@ -158,7 +160,7 @@ public final class ContractFiles {
             files.put(path, Bytes.of(bytes));
         }
         if (remainingBytes < 0 || files.size() > MAX_FILES) {
-            throw new IOException("it has more than %d schema files or %d MiB; give the contracts a directory of their own"
+            throw new IOException("it has more than %d files or %d MiB; give the contracts a directory of their own"
                     .formatted(MAX_FILES, MAX_MEBIBYTES));
         }
     }

@@ -1,6 +1,5 @@
 package io.tailrace.contract.format;
 
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.record.Bytes;
 import java.time.Clock;
 import java.util.Map;
@@ -13,12 +12,12 @@ public interface Formats {
      * Finds the module.
      *
      * @param key the configuration key that needs it
-     * @throws StartRefused if it is not on the class path
+     * @throws IllegalStateException if it is not on the class path
      */
     static Formats require(String key) {
         return ServiceLoader.load(Formats.class, Formats.class.getClassLoader())
                 .findFirst()
-                .orElseThrow(() -> new StartRefused(
+                .orElseThrow(() -> new IllegalStateException(
                         key + " needs the library io.tailrace:tailrace-formats; add it to the dependencies"));
     }
 

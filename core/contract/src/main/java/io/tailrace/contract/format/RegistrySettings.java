@@ -1,6 +1,5 @@
 package io.tailrace.contract.format;
 
-import io.tailrace.contract.config.Secret;
 import java.net.URI;
 import java.util.Map;
 import java.util.Optional;
@@ -11,7 +10,12 @@ import java.util.Optional;
  * @param authorization the value of the header {@code Authorization}
  * @param ssl Kafka's {@code ssl.*} properties without that prefix, such as {@code truststore.location}
  */
-public record RegistrySettings(URI url, Optional<Secret> authorization, Map<String, Secret> ssl) {
+public record RegistrySettings(URI url, Optional<? extends Credential> authorization, Map<String, ? extends Credential> ssl) {
+
+    /** A value that may be rotated, and that never prints itself. */
+    public interface Credential {
+        String current();
+    }
 
     public RegistrySettings {
         ssl = Map.copyOf(ssl);

@@ -25,17 +25,18 @@ class ContractFilesTest {
     void readsEachFileOfAConfigMapOnce() throws Exception {
         write("..2030_01_31/a.b.v1.avsc", "a");
         write("..2030_01_31/common/money.avsc", "m");
-        write("README.md", "no schema");
+        write("..2030_01_31/a.c.v1.yaml", "no schema");
+        write("..2030_01_31/common/README.md", "no schema");
         write(".#a.b.v1.avsc", "an editor's lock");
         Files.createSymbolicLink(directory.resolve("..data"), Path.of("..2030_01_31"));
-        for (String name : List.of("a.b.v1.avsc", "common")) {
+        for (String name : List.of("a.b.v1.avsc", "a.c.v1.yaml", "common")) {
             Files.createSymbolicLink(directory.resolve(name), Path.of("..data", name));
         }
         Path relative = Path.of("").toAbsolutePath().relativize(directory);
 
         for (Path location : List.of(directory, relative, directory.resolve("..data"))) {
             assertThat(ContractFiles.read(location.toString()))
-                    .isEqualTo(Map.of("a.b.v1.avsc", Bytes.utf8("a"), "common/money.avsc", Bytes.utf8("m")));
+                    .isEqualTo(Map.of("a.b.v1.avsc", Bytes.utf8("a"), "a.c.v1.yaml", Bytes.utf8(""), "common/money.avsc", Bytes.utf8("m")));
         }
     }
 

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -115,7 +116,7 @@ final class LocalSettings {
     private static Map<String, String> readContracts(String location) {
         Map<String, String> texts = new LinkedHashMap<>();
         try {
-            ContractFiles.read(location).forEach((path, content) -> texts.put(path, content.utf8()));
+            ContractFiles.read(location).forEach((path, content) -> texts.put(path, Base64.getEncoder().encodeToString(content.array())));
         } catch (InvalidContractException e) {
             throw new StartRefused(e.problems());
         }

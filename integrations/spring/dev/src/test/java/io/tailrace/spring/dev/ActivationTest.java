@@ -91,10 +91,10 @@ class ActivationTest {
 
     @Test
     void sendsTheContractFilesToTheChild(@TempDir Path contracts) throws IOException {
-        Files.writeString(contracts.resolve("sales.paid.v1.schema.json"), "{}\n");
+        Files.writeString(contracts.resolve("sales.paid.v1.schema.json"), "{}");
         TestPropertyValues.of("tailrace.contracts.directory=" + contracts).applyTo(context);
         assertThat(new LocalSettings(context, "dev").forChild())
-                .contains("\"x-contract-files\":{\"sales.paid.v1.schema.json\":\"{}\\n\"}");
+                .contains("\"x-contract-files\":{\"sales.paid.v1.schema.json\":\"e30=\"}");
     }
 
     @Test
