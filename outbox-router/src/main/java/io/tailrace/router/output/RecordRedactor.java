@@ -15,6 +15,7 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
@@ -66,6 +67,9 @@ public final class RecordRedactor {
      */
     public OutgoingRecord auditCopy(DecodedRecord event, List<OutgoingRecord> delivered) {
         OutgoingRecord first = withOriginalPayload(delivered.get(0), event);
+        if (Received.of(event.record().headers()).isPresent()) {
+            return auditCopyOfReceived(event, first);
+        }
         SecretPaths paths = secrets.ofEvent(event.name());
         String destinations = delivered.size() == 1
                 ? first.topic()
@@ -95,6 +99,15 @@ public final class RecordRedactor {
         return headers.has(HeaderName.ENCODED)
                 ? new OutgoingRecord(delivered.topic(), delivered.key(), event.record().value(), EncodedHeaders.original(headers))
                 : delivered;
+    }
+
+    /** Only proves the delivery. The sender's secrets are unknown here, so payload and custom headers are left out. */
+    private OutgoingRecord auditCopyOfReceived(DecodedRecord event, OutgoingRecord delivered) {
+        Headers.Builder headers = delivered.headers().onlyKnown().toBuilder()
+                .add(Received.HEADER, Bytes.utf8(delivered.headers().text(Received.HEADER).orElseThrow()))
+                .put(DESTINATION, delivered.topic())
+                .put(delivered.value() == null ? PayloadForm.NULL : PayloadForm.OMITTED);
+        return auditRecord(event, null, headers);
     }
 
     private OutgoingRecord auditRecord(DecodedRecord event, @Nullable Bytes value, Headers.Builder headers) {
