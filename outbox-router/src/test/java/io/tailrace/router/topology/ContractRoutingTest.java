@@ -106,7 +106,7 @@ class ContractRoutingTest {
             assertThat(letter.text(HeaderName.REASON)).isEqualTo("contract-violated");
             assertThat(letter.text(HeaderName.ATTEMPT)).isEqualTo("2");
             assertThat(letter.text(HeaderName.ERROR_MESSAGE))
-                    .startsWith("plain.paid.v1.schema.json: total")
+                    .startsWith("plain.paid.v1.schema.json: $.total: expected integer")
                     .doesNotContain("a-value");
             assertThat(letter.value()).isEqualTo(VIOLATES);
         });
