@@ -90,7 +90,7 @@ class ContractsVerbsTest {
         writeAvro("sales.paid.v2", "boolean");
         writeAvro("sales.paid.v10", "double");
         JsonNode second = json(ExitCodes.FAILED, tailrace("contracts", "publish", config, "-o", "json"));
-        assertThat(second.findValuesAsText("result")).containsExactly("unchanged", "refused", "skipped");
+        assertThat(second.findValuesAsText("result")).as("%s", second).containsExactly("unchanged", "refused", "skipped");
         assertThat(second.get(0).get("id")).isEqualTo(first.get(0).get("id"));
 
         registry.beginOutage();

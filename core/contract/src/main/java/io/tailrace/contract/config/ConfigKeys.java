@@ -612,10 +612,9 @@ public final class ConfigKeys {
             "The directory with a schema file for each event name and version: a path, which may be relative to"
                     + " the working directory, or `classpath:contracts`. Give it to every process, because the files"
                     + " also mark secrets.");
-    static final ConfigKey<String> REGISTRY_URL = key(
+    static final ConfigKey<String> REGISTRY_URL = secret(
             "contracts.registry.url",
             new ValueType<>(KeyDefinition.Kind.TEXT, "text", ContractsReader::parseUrl, text -> text),
-            "",
             "The address of a Confluent-compatible schema registry. Only encoded topics need one, whether you"
                     + " send or receive them.");
     static final ConfigKey<String> REGISTRY_TOPICS = key(
