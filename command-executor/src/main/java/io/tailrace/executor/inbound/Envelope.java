@@ -74,7 +74,7 @@ record Envelope(Form form, Map<String, String> attributes, @Nullable Bytes key, 
 
     /** A value that is no text is dropped, unless the event would then lose its id, key or tenant. */
     private static void put(Map<String, String> attributes, String name, @Nullable String text) throws UnreadableRecord {
-        HeaderName known = HeaderName.of(name.toLowerCase(Locale.ROOT)).orElse(null);
+        HeaderName known = HeaderName.of(name).or(() -> HeaderName.of(name.toLowerCase(Locale.ROOT))).orElse(null);
         if (text != null) {
             attributes.put(known == null ? name : known.key(), text);
         } else if (known != null && !known.isDelivery() && known != HeaderName.TRACEPARENT) {

@@ -15,9 +15,7 @@ import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.executor.claim.ReceivedRow;
 import io.tailrace.executor.inbound.Envelope.Form;
 import io.tailrace.postgres.format.HeadersColumn;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -39,8 +37,6 @@ public final class InboundDecoder {
 
     /** The prefix of the headers that Tailrace keeps among an application's own, such as the mark. */
     private static final String OWN_PREFIX = "tailrace.";
-
-    private static final Instant END_OF_TIME = Instant.parse("9999-12-31T23:59:59Z");
 
     /** Turns a value that is encoded for a registry into JSON. */
     public interface EncodedValues {
@@ -134,23 +130,10 @@ public final class InboundDecoder {
                 Optional.empty());
     }
 
-    /** The time only informs, so the record's timestamp stands in for one that is missing or invalid. */
     private static Optional<Instant> timeOf(Envelope envelope, ConsumerRecord<byte[], byte[]> record) {
         return Optional.ofNullable(envelope.get(HeaderName.CE_TIME))
-                .flatMap(InboundDecoder::parseTime)
-                .or(() -> Optional.of(Instant.ofEpochMilli(record.timestamp())).filter(InboundDecoder::isPlausible));
-    }
-
-    private static Optional<Instant> parseTime(String text) {
-        try {
-            return Optional.of(OffsetDateTime.parse(text).toInstant()).filter(InboundDecoder::isPlausible);
-        } catch (DateTimeException invalid) {
-            return Optional.empty();
-        }
-    }
-
-    private static boolean isPlausible(Instant time) {
-        return !time.isBefore(Instant.EPOCH) && time.isBefore(END_OF_TIME);
+                .flatMap(EventTimes::parse)
+                .or(() -> EventTimes.plausible(Instant.ofEpochMilli(record.timestamp())));
     }
 
     /** This also keeps a sender from choosing a name that has a meaning for Tailrace. */

@@ -45,6 +45,7 @@ final class ReceiverSession implements AutoCloseable {
     private static final Duration DECODE_LIMIT = Duration.ofSeconds(5);
 
     private final TailraceConfig config;
+    private final Connection connection;
     private final Map<String, InboundDecoder> decoders;
     private final InboundStatus status;
     private final InboundTable table;
@@ -76,6 +77,7 @@ final class ReceiverSession implements AutoCloseable {
             InboundStatus status)
             throws SQLException {
         this.config = config;
+        this.connection = connection;
         this.decoders = decoders;
         this.status = status;
         this.table = new InboundTable(connection, config.source().tables());
@@ -115,7 +117,9 @@ final class ReceiverSession implements AutoCloseable {
                     : decoders.keySet();
             holdTopics(topics, KafkaErrors.describe(e, config.kafka(), "Read"));
         } catch (SQLException e) {
-            // If the connection is lost, the next refresh ends the session.
+            if (connection.isClosed()) {
+                throw e;
+            }
             holdTopics(decoders.keySet(), Receiver.explain(e));
         }
         return Duration.ZERO;

@@ -9,6 +9,9 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.JsonSyntax;
 import io.tailrace.executor.claim.ReceivedRow;
 import io.tailrace.postgres.format.HeadersColumn;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -70,6 +73,24 @@ class InboundPropertiesTest {
             assertThat(Bytes.utf8(payload.utf8())).isEqualTo(payload);
             assertThat(JsonSyntax.isValid(payload.utf8())).isTrue();
         }
+    }
+
+    @Property(tries = 2000)
+    void timesAreThoseOfTheJdk(@ForAll long seed) {
+        Random random = new Random(seed);
+        String whole = Instant.ofEpochSecond(random.nextLong(1L << 33), random.nextInt(1_000_000_000)).toString();
+        StringBuilder text = new StringBuilder(whole).delete(random.nextInt(17, whole.length()), whole.length() - 1);
+        if (random.nextBoolean()) {
+            text.setCharAt(random.nextInt(text.length()), "0369-:.TZ ".charAt(random.nextInt(10)));
+        }
+
+        Optional<Instant> expected;
+        try {
+            expected = EventTimes.plausible(OffsetDateTime.parse(text).toInstant());
+        } catch (DateTimeException invalid) {
+            expected = Optional.empty();
+        }
+        assertThat(EventTimes.parse(text.toString())).isEqualTo(expected);
     }
 
     private static byte[] bytes(Random random) {

@@ -236,7 +236,7 @@ class ReceiverTest {
     @Test
     @Tag("ci")
     void randomRepeatsSeeksAndLostSessionsChangeNothing(Stack stack) throws Exception {
-        long seed = Long.getLong("tailrace.test.seed", new Random().nextLong());
+        long seed = Long.getLong("tailrace.seed", new Random().nextLong());
         Random random = new Random(seed);
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
@@ -256,7 +256,7 @@ class ReceiverTest {
             }
             billing.awaitStored(IntStream.rangeClosed(1, sent).boxed().toArray(Integer[]::new));
         } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("failed with -Dtailrace.test.seed=" + seed, e);
+            throw new AssertionError("failed with -Dtailrace.seed=" + seed, e);
         }
     }
 
