@@ -121,11 +121,13 @@ final class ContractLoader {
                     compiled.add(compile(format, file, name.event().orElseThrow(), files));
                 }
             } catch (InvalidContractException e) {
-                e.problems().forEach(problem -> problems.add(problem.startsWith(file) ? problem : file + ": " + problem));
+                e.problems()
+                        .forEach(problem -> problems.add(problem.startsWith(file) ? problem : file + ": " + problem));
             } catch (StackOverflowError e) {
                 problems.add(file + ": the schema is nested too deeply; flatten it");
             } catch (RuntimeException e) {
-                problems.add(file + ": the schema cannot be read: " + e.toString().replaceAll("\\s+", " "));
+                problems.add(
+                        file + ": the schema cannot be read: " + e.toString().replaceAll("\\s+", " "));
             }
         }
         return compiled;

@@ -23,7 +23,8 @@ record FileName(String path, @Nullable Format format) {
     private static final Pattern VERSIONED = Pattern.compile("(.+?\\.v[1-9][0-9]*)[. ].*");
 
     /** A name with a dot, and something like a version. */
-    private static final Pattern LOOSELY_VERSIONED = Pattern.compile("([^.]+\\..+?)(?:[._ -][vV]|\\.)0*([0-9]+)[0-9.]*");
+    private static final Pattern LOOSELY_VERSIONED =
+            Pattern.compile("([^.]+\\..+?)(?:[._ -][vV]|\\.)0*([0-9]+)[0-9.]*");
 
     private static final String JSON = ".json";
 
@@ -93,8 +94,9 @@ record FileName(String path, @Nullable Format format) {
                 .match(
                         valid -> "rename it to " + event + ".v" + version + format.ending(),
                         problem -> problem + "; rename it");
-        return Optional.of("a contract is named <event>.v<version>%s; %s, or move it to a subdirectory if it only holds shared types"
-                .formatted(format.ending(), fix));
+        return Optional.of(
+                "a contract is named <event>.v<version>%s; %s, or move it to a subdirectory if it only holds shared types"
+                        .formatted(format.ending(), fix));
     }
 
     private boolean isAtTop() {
@@ -106,7 +108,9 @@ record FileName(String path, @Nullable Format format) {
     }
 
     private String stem() {
-        return name().substring(0, name().length() - (format == null ? 0 : format.ending().length()));
+        return name().substring(
+                        0,
+                        name().length() - (format == null ? 0 : format.ending().length()));
     }
 
     private static Optional<RowName> versioned(String text) {

@@ -28,7 +28,13 @@ class ContractLoaderTest {
 
     @Test
     void findsEachFormatWithAnyCaseOfItsEnding() throws InvalidContractException {
-        assertThat(load("sales.placed.v12.Schema.JSON", "{}", "sales.paid.v1.AVSC", AVRO, "sales.shipped.v2.PROTO", PROTO)
+        assertThat(load(
+                                "sales.placed.v12.Schema.JSON",
+                                "{}",
+                                "sales.paid.v1.AVSC",
+                                AVRO,
+                                "sales.shipped.v2.PROTO",
+                                PROTO)
                         .all())
                 .map(each -> each.name() + " " + each.version() + " " + each.recordName())
                 .containsExactly("sales.paid 1 Paid", "sales.placed 12 sales.placed", "sales.shipped 2 Shipped");
@@ -82,16 +88,26 @@ class ContractLoaderTest {
     @Test
     void acceptsSharedTypesAndOtherFiles() {
         assertThat(problems(
-                        FILE, "{'$ref':'common.types.schema.json'}",
-                        "common.types.schema.json", "{}",
-                        "sales.paid.v1.avsc", "{'type':'record','name':'Paid','fields':[{'name':'sum','type':'com.acme.Money'}]}",
-                        "com.acme.Money.avsc", "{'type':'record','name':'Money','namespace':'com.acme','fields':[]}",
-                        "Unused.avsc", AVRO,
-                        "sales.paid.v1.example.json", " ".repeat(Limits.SCHEMA_BYTES + 1),
-                        "sales.paid.v1.avsc.orig", "",
-                        "README.md", "",
-                        "._sales.paid.v2.avsc", "\0",
-                        "..data/sales.paid.v2.avsc", ""))
+                        FILE,
+                        "{'$ref':'common.types.schema.json'}",
+                        "common.types.schema.json",
+                        "{}",
+                        "sales.paid.v1.avsc",
+                        "{'type':'record','name':'Paid','fields':[{'name':'sum','type':'com.acme.Money'}]}",
+                        "com.acme.Money.avsc",
+                        "{'type':'record','name':'Money','namespace':'com.acme','fields':[]}",
+                        "Unused.avsc",
+                        AVRO,
+                        "sales.paid.v1.example.json",
+                        " ".repeat(Limits.SCHEMA_BYTES + 1),
+                        "sales.paid.v1.avsc.orig",
+                        "",
+                        "README.md",
+                        "",
+                        "._sales.paid.v2.avsc",
+                        "\0",
+                        "..data/sales.paid.v2.avsc",
+                        ""))
                 .isEmpty();
     }
 
@@ -117,7 +133,10 @@ class ContractLoaderTest {
     @Test
     void refusesLargeSchemas() {
         String half = " ".repeat(Limits.SCHEMA_BYTES / 2);
-        assertThat(problems(FILE, "{}" + half + half)).singleElement().asString().contains("larger than 1 MiB");
+        assertThat(problems(FILE, "{}" + half + half))
+                .singleElement()
+                .asString()
+                .contains("larger than 1 MiB");
         assertThat(problems(FILE, "{'$ref':'b.json'}" + half, "b.json", "{}" + half))
                 .singleElement()
                 .asString()

@@ -28,7 +28,8 @@ public final class TestContracts {
 
     /** Returns the problems of a directory; empty if it loads. */
     public static List<String> problems(String... pathsAndTexts) {
-        InvalidContractException refused = catchThrowableOfType(InvalidContractException.class, () -> load(pathsAndTexts));
+        InvalidContractException refused =
+                catchThrowableOfType(InvalidContractException.class, () -> load(pathsAndTexts));
         return refused == null ? List.of() : refused.problems();
     }
 

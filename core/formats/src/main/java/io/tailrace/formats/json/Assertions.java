@@ -78,7 +78,10 @@ final class Assertions {
             }
             Budget budget = Budget.current();
             budget.spend((long) weight + node.size());
-            budget.read(node.isTextual() ? node.textValue().length() : node.isBigDecimal() ? digits(node.decimalValue()) : 0);
+            budget.read(
+                    node.isTextual()
+                            ? node.textValue().length()
+                            : node.isBigDecimal() ? digits(node.decimalValue()) : 0);
             return true;
         };
     }
@@ -158,7 +161,8 @@ final class Assertions {
         }
 
         @Override
-        public KeywordValidator newValidator(SchemaLocation location, JsonNode value, Schema parent, SchemaContext schema) {
+        public KeywordValidator newValidator(
+                SchemaLocation location, JsonNode value, Schema parent, SchemaContext schema) {
             Test test = compile.apply(value);
             return new AbstractKeywordValidator(this, value, location) {
                 @Override

@@ -14,7 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -116,7 +116,8 @@ final class Documents {
     private Resource resourceOf(Subschema schema) throws InvalidContractException {
         Resource outer = schema.resource;
         JsonNode named = schema.node.path("$schema");
-        Draft draft = named.isMissingNode() ? outer.draft : Draft.of(named.asText()).orElse(null);
+        Draft draft =
+                named.isMissingNode() ? outer.draft : Draft.of(named.asText()).orElse(null);
         if (draft == null) {
             throw new InvalidContractException(schema.problem(
                     "\"$schema\" is %s, which is none of the drafts 4, 6, 7, 2019-09 and 2020-12; write \"%s\""
@@ -158,8 +159,9 @@ final class Documents {
                 ? at(resource.document, resource.pointer + fragment)
                 : resource.anchors.get(fragment);
         if (target == null) {
-            throw new InvalidContractException(from.problem("the reference \"%s\" leads to no schema in %s; correct what follows the #"
-                    .formatted(reference, resource.document.file)));
+            throw new InvalidContractException(
+                    from.problem("the reference \"%s\" leads to no schema in %s; correct what follows the #"
+                            .formatted(reference, resource.document.file)));
         }
         return target;
     }
@@ -189,7 +191,8 @@ final class Documents {
         String name = SchemaFiles.nameOf(address);
         String beside = SchemaFiles.nameOf(address(from, SchemaFiles.addressOf(referrer.file), reference));
         if (files.has(beside)) {
-            return open(beside, referrer.name.equals(referrer.file) ? beside : name, files.text(beside), address, draft);
+            return open(
+                    beside, referrer.name.equals(referrer.file) ? beside : name, files.text(beside), address, draft);
         }
         String metaSchema = SchemaFiles.metaSchema(name);
         if (metaSchema != null) {
@@ -228,8 +231,8 @@ final class Documents {
         return schema.path(keyword).isTextual() ? schema.path(keyword).textValue() : "";
     }
 
-    private static SortedSet<String> sortedNames(JsonNode node) {
-        SortedSet<String> names = new TreeSet<>();
+    private static Set<String> sortedNames(JsonNode node) {
+        Set<String> names = new TreeSet<>();
         node.fieldNames().forEachRemaining(names::add);
         return names;
     }

@@ -8,7 +8,6 @@ import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SchemaRegistryConfig;
 import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
-import com.networknt.schema.keyword.Keyword;
 import io.tailrace.contract.format.Checked;
 import io.tailrace.contract.format.Violation;
 import java.util.List;
@@ -32,8 +31,10 @@ final class Evaluator {
     private final Expectations expectations;
 
     Evaluator(Linked linked, boolean hasSecrets) {
-        schema = SchemaRegistry.withDialect(DIALECT, registry -> registry.schemaRegistryConfig(CONFIG)
-                        .schemaLoader(loader -> loader.allow(address -> false)))
+        schema = SchemaRegistry.withDialect(
+                        DIALECT,
+                        registry -> registry.schemaRegistryConfig(CONFIG)
+                                .schemaLoader(loader -> loader.allow(address -> false)))
                 .getSchema(linked.schema());
         expectations = new Expectations(linked.fieldNames(), hasSecrets);
     }
@@ -46,7 +47,8 @@ final class Evaluator {
             schema.validate(execution, payload);
         } catch (Budget.ExhaustedException e) {
             return List.of(new Violation(
-                    Violation.ROOT, "a payload that needs fewer steps to check; simplify the contract's alternatives and patterns"));
+                    Violation.ROOT,
+                    "a payload that needs fewer steps to check; simplify the contract's alternatives and patterns"));
         }
         return execution.getErrors().isEmpty() ? List.of() : expectations.violations(execution.getErrors());
     }

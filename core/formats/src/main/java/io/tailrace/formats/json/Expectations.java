@@ -88,7 +88,8 @@ record Expectations(Set<String> fieldNames, boolean hasSecrets) {
             case "items", "unevaluatedItems" -> "no further elements";
             case "contains", "minContains", "maxContains" -> "the allowed number of elements that fit \"contains\"";
             case "dependentRequired", "dependencies" ->
-                "the fields %s beside \"%s\"".formatted(quote(value.path(error.getProperty()).toString()), error.getProperty());
+                "the fields %s beside \"%s\""
+                        .formatted(quote(value.path(error.getProperty()).toString()), error.getProperty());
             case "propertyNames" -> "field names that fit \"propertyNames\"";
             case "anyOf", "oneOf" -> "one of the %d alternatives of \"%s\"".formatted(value.size(), error.getKeyword());
             case Trials.SEVERAL -> "only one alternative of \"oneOf\" to fit";

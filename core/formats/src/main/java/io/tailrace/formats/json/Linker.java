@@ -130,8 +130,9 @@ final class Linker {
         if (schema.node.path(SecretMarker.NAME).booleanValue()) {
             copy.put(SecretMarker.NAME, true);
         } else if (schema.isOnlyReference() && hasSecretBesideReference(schema.node)) {
-            throw new InvalidContractException(schema.problem(
-                    "before draft 2019-09, what stands beside \"$ref\" has no effect, and here it marks a secret; put both into \"allOf\""));
+            throw new InvalidContractException(
+                    schema.problem(
+                            "before draft 2019-09, what stands beside \"$ref\" has no effect, and here it marks a secret; put both into \"allOf\""));
         }
         return copy;
     }
@@ -150,8 +151,8 @@ final class Linker {
     private static boolean hasSecretBesideReference(JsonNode schema) {
         return schema.properties().stream()
                 .filter(field -> Term.of(field.getKey()) != null && !isDefinitions(field.getKey()))
-                .anyMatch(field -> field.getValue().findValues(SecretMarker.NAME).stream()
-                        .anyMatch(JsonNode::booleanValue));
+                .anyMatch(field ->
+                        field.getValue().findValues(SecretMarker.NAME).stream().anyMatch(JsonNode::booleanValue));
     }
 
     private static boolean isDefinitions(String keyword) {
@@ -202,15 +203,14 @@ final class Linker {
 
     /** Adds a keyword as draft 2020-12 writes it. The validator also knows {@code dependencies} in that draft. */
     private void put(ObjectNode copy, Subschema schema, Term term, JsonNode value) {
-        String keyword =
-                switch (term.name()) {
-                    case "items" -> value.isArray() ? "prefixItems" : "items";
-                    case "additionalItems" -> "items";
-                    case "format" -> Assertions.FORMAT;
-                    case "minimum" -> schema.node.path("exclusiveMinimum").booleanValue() ? "exclusiveMinimum" : "minimum";
-                    case "maximum" -> schema.node.path("exclusiveMaximum").booleanValue() ? "exclusiveMaximum" : "maximum";
-                    default -> term.name();
-                };
+        String keyword = switch (term.name()) {
+            case "items" -> value.isArray() ? "prefixItems" : "items";
+            case "additionalItems" -> "items";
+            case "format" -> Assertions.FORMAT;
+            case "minimum" -> schema.node.path("exclusiveMinimum").booleanValue() ? "exclusiveMinimum" : "minimum";
+            case "maximum" -> schema.node.path("exclusiveMaximum").booleanValue() ? "exclusiveMaximum" : "maximum";
+            default -> term.name();
+        };
         if (term.shape() == Term.Shape.COUNT) {
             copy.put(keyword, value.decimalValue().min(MAX_COUNT).intValue());
         } else if (!keyword.equals("prefixItems") || !value.isEmpty()) {
@@ -257,8 +257,9 @@ final class Linker {
                 for (Set<Definition> seen = new HashSet<>(); seen.add(inCycle); ) {
                     inCycle = inCycle.inPlace.get(0);
                 }
-                throw new InvalidContractException(inCycle.use.schema.problem(
-                        "the schema refers to itself for the same value, so a check would never end; a schema can recur only for a field or an element"));
+                throw new InvalidContractException(
+                        inCycle.use.schema.problem(
+                                "the schema refers to itself for the same value, so a check would never end; a schema can recur only for a field or an element"));
             }
         }
     }

@@ -71,7 +71,8 @@ final class Lint {
                     .formatted(term.name(), term.last().address()));
         }
         if (!term.shape().accepts(value, draft)) {
-            return Optional.of("\"%s\" must be %s".formatted(term.name(), term.shape().description()));
+            return Optional.of(
+                    "\"%s\" must be %s".formatted(term.name(), term.shape().description()));
         }
         return switch (term.name()) {
             case "pattern" -> ofPattern(value.textValue());
@@ -99,13 +100,19 @@ final class Lint {
             return Optional.empty();
         }
         JsonNode type = schema.path("type");
-        if (keyword.equals("nullable") && value.booleanValue() && type.isTextual()) {
+        if (keyword.equals("nullable")
+                && value.booleanValue()
+                && type.isTextual()
+                && !type.asText().equals("null")) {
             return Optional.of("\"nullable\" belongs to OpenAPI 3.0 and has no effect; write \"type\": [%s, \"null\"]"
                     .formatted(type));
         }
-        boolean looksLikeField = value.path("type").isTextual() && !schema.has("properties") && type.asText().equals("object");
+        boolean looksLikeField = value.path("type").isTextual()
+                && !schema.has("properties")
+                && type.asText().equals("object");
         if (looksLikeField || value.has(SecretMarker.NAME)) {
-            return Optional.of("\"%s\" is no keyword; if it is a field, move it into \"properties\"".formatted(keyword));
+            return Optional.of(
+                    "\"%s\" is no keyword; if it is a field, move it into \"properties\"".formatted(keyword));
         }
         return meant(keyword)
                 .map(meant -> "\"%s\" is no keyword; did you mean \"%s\"? A keyword of your own can begin with x-"
@@ -128,7 +135,8 @@ final class Lint {
             Regex.compile(pattern);
             return Optional.empty();
         } catch (IllegalArgumentException e) {
-            return Optional.of("the pattern %s is no regular expression of ECMA-262: %s".formatted(pattern, e.getMessage()));
+            return Optional.of(
+                    "the pattern %s is no regular expression of ECMA-262: %s".formatted(pattern, e.getMessage()));
         }
     }
 

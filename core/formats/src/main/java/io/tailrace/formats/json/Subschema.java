@@ -85,6 +85,7 @@ final class Subschema {
 
     /** Returns a problem in one line, with its file and place. */
     String problem(String text) {
-        return Expectations.printable(resource.document.file + (pointer.isEmpty() ? "" : " at " + pointer) + ": " + text);
+        return Expectations.printable(
+                resource.document.file + (pointer.isEmpty() ? "" : " at " + pointer) + ": " + text);
     }
 }

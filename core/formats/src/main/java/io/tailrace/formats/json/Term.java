@@ -92,7 +92,8 @@ record Term(String name, Shape shape, Draft first, Draft last) {
                 case NAMES -> isNames(value);
                 case NAMES_BY_NAME -> value.isObject() && all(value, Term::isNames);
                 case DEPENDENCIES -> value.isObject() && all(value, each -> isNames(each) || isSchema(each));
-                case ITEMS -> isSchema(value) || (draft != Draft.V2020 && value.isArray() && all(value, Term::isSchema));
+                case ITEMS ->
+                    isSchema(value) || (draft != Draft.V2020 && value.isArray() && all(value, Term::isSchema));
                 case SCHEMA -> isSchema(value);
                 case SCHEMAS -> value.isArray() && !value.isEmpty() && all(value, Term::isSchema);
                 case SCHEMAS_BY_NAME -> value.isObject() && all(value, Term::isSchema);

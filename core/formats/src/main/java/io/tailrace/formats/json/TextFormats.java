@@ -41,8 +41,8 @@ final class TextFormats {
     private static final String ESCAPE = "%\\p{XDigit}{2}";
     private static final String NAME_PART = "(?:\\w|" + ESCAPE + ")++";
     private static final String VARIABLE = NAME_PART + "(?:\\." + NAME_PART + ")*+(?::[1-9]\\d{0,3}|\\*)?";
-    private static final String TEMPLATE = "(?:[^\\p{Cc} \"%<>\\\\^`{|}]|" + ESCAPE + "|\\{[+#./;?&=,!@|]?" + VARIABLE
-            + "(?:," + VARIABLE + ")*+})*+";
+    private static final String TEMPLATE =
+            "(?:[^\\p{Cc} \"%<>\\\\^`{|}]|" + ESCAPE + "|\\{[+#./;?&=,!@|]?" + VARIABLE + "(?:," + VARIABLE + ")*+})*+";
 
     private static final Pattern NON_ASCII_BEFORE_DOMAIN = Pattern.compile("[^\\p{ASCII}](?=.*@)", Pattern.DOTALL);
 
@@ -126,7 +126,8 @@ final class TextFormats {
                 + (isInternational ? "\\xA0-\\uD7FF\\uF900-\\uFDCF\\uFDF0-\\uFFEF\\x{10000}-\\x{EFFFD}" : "");
         String privateUse = isInternational ? "\\uE000-\\uF8FF\\x{F0000}-\\x{10FFFD}" : "";
         String scheme = "[A-Za-z][A-Za-z0-9+.-]*+:";
-        String host = "(?:\\[(?:[Vv]\\p{XDigit}++\\.[\\w.~!$&'()*+,;=:-]++|(?<ipv6>[\\p{XDigit}:.]++))]|" + anyOf(plain) + ")";
+        String host = "(?:\\[(?:[Vv]\\p{XDigit}++\\.[\\w.~!$&'()*+,;=:-]++|(?<ipv6>[\\p{XDigit}:.]++))]|" + anyOf(plain)
+                + ")";
         String authority = "//(?:" + anyOf(plain + ":") + "@)?" + host + "(?::\\d*+)?(?![^/?#])";
         Pattern uri = Pattern.compile((needsScheme ? scheme : "(?:" + scheme + "|(?![^/?#:]*+:))")
                 + "(?:" + authority + "|(?!//))" + anyOf(plain + ":@/")

@@ -38,7 +38,8 @@ record Trials(String name) implements Keyword {
     }
 
     @Override
-    public KeywordValidator newValidator(SchemaLocation location, JsonNode value, Schema parent, SchemaContext context) {
+    public KeywordValidator newValidator(
+            SchemaLocation location, JsonNode value, Schema parent, SchemaContext context) {
         List<Schema> schemas = new ArrayList<>();
         if (name.equals(NAMES)) {
             schemas.add(context.newSchema(location, value, parent));
@@ -59,7 +60,8 @@ record Trials(String name) implements Keyword {
 
     private void tryNames(ExecutionContext execution, Schema schema, JsonNode node, NodePath place) {
         for (Map.Entry<String, JsonNode> field : node.properties()) {
-            if (!errorsOf(execution, schema, 0, TextNode.valueOf(field.getKey()), place).isEmpty()) {
+            if (!errorsOf(execution, schema, 0, TextNode.valueOf(field.getKey()), place)
+                    .isEmpty()) {
                 Assertions.fail(execution, name, schema.getSchemaNode(), place);
                 return;
             }

@@ -40,7 +40,8 @@ public record LoadedContract(String name, int version, String file, Format forma
             // One row must not stop a router. A library's message may quote the payload, so only the class is named.
             return Checked.violates(
                     Violation.ROOT,
-                    "a payload that can be checked; the check ended with " + e.getClass().getSimpleName());
+                    "a payload that can be checked; the check ended with "
+                            + e.getClass().getSimpleName());
         }
     }
 

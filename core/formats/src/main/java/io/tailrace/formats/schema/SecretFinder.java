@@ -6,7 +6,7 @@ import java.util.Deque;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
@@ -22,7 +22,7 @@ public final class SecretFinder {
 
     private static final int MAX_STEPS = 200;
 
-    private final SortedSet<String> paths = new TreeSet<>();
+    private final Set<String> paths = new TreeSet<>();
     private final int maxSteps;
     private int found;
 

@@ -196,6 +196,7 @@ public final class StrictJson {
     }
 
     private static MalformedException malformed(String expected, JsonLocation place) {
-        return new MalformedException(expected, " at line %d, column %d".formatted(place.getLineNr(), place.getColumnNr()));
+        return new MalformedException(
+                expected, " at line %d, column %d".formatted(place.getLineNr(), place.getColumnNr()));
     }
 }

@@ -71,7 +71,8 @@ public final class Times {
         if (offset == null || (sign != '+' && sign != '-')) {
             return null;
         }
-        return local.toInstant(ZoneOffset.UTC).plusSeconds(sign == '+' ? -offset.toSecondOfDay() : offset.toSecondOfDay());
+        return local.toInstant(ZoneOffset.UTC)
+                .plusSeconds(sign == '+' ? -offset.toSecondOfDay() : offset.toSecondOfDay());
     }
 
     /**
@@ -88,7 +89,8 @@ public final class Times {
         int carry = seconds < 0 ? 1 : 0;
         try {
             return OptionalLong.of(Math.addExact(
-                    Math.multiplyExact(seconds + carry, unitsPerSecond), nanos / nanosPerUnit - carry * unitsPerSecond));
+                    Math.multiplyExact(seconds + carry, unitsPerSecond),
+                    nanos / nanosPerUnit - carry * unitsPerSecond));
         } catch (ArithmeticException e) {
             return OptionalLong.empty();
         }

@@ -72,7 +72,9 @@ public final class Walk {
     /** Forgets the violations since {@link #count} returned the given number, for example those of a union's branch. */
     public void rollBack(int earlierCount) {
         count = earlierCount;
-        violations.subList(Math.min(count, violations.size()), violations.size()).clear();
+        violations
+                .subList(Math.min(count, violations.size()), violations.size())
+                .clear();
     }
 
     /** Whether no further violation would be kept, so that the walk can end. */
@@ -102,7 +104,9 @@ public final class Walk {
             } else if (name == null || PLAIN_NAME.matcher(name).matches()) {
                 path.append('.').append(name == null ? "*" : name);
             } else {
-                path.append(".\"").append(UNPRINTABLE.matcher(name).replaceAll("?")).append('"');
+                path.append(".\"")
+                        .append(UNPRINTABLE.matcher(name).replaceAll("?"))
+                        .append('"');
             }
         }
         return path.toString();

@@ -27,11 +27,7 @@ class JsonSchemaCheckTest {
     private static final String TOO_MANY_STEPS = "$: expected a payload that needs fewer steps to check";
 
     @ParameterizedTest
-    @CsvSource(
-            delimiterString = "=>",
-            quoteCharacter = '`',
-            textBlock =
-                    """
+    @CsvSource(delimiterString = "=>", quoteCharacter = '`', textBlock = """
             {'properties':{'a':{'items':{'type':'integer'}}}} => {'a':[1,'x']} => $.a[1]: expected integer
             {'required':['a b']} => {} => $.'a b': expected a value, because the field is required
             {'additionalProperties':false} => {'note':1,'a@b.c':1} => $.note: expected no such field; $.*: expected no such field
@@ -65,11 +61,7 @@ class JsonSchemaCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiterString = "=>",
-            quoteCharacter = '`',
-            textBlock =
-                    """
+    @CsvSource(delimiterString = "=>", quoteCharacter = '`', textBlock = """
             ^(?=.*[0-9])(?!.* ).{4,}$ => abc1 => ab c1
             ^[\\w-.]+$ => a-b.c => a,b
             ^[[a&&]+$ => [a& => b
@@ -88,10 +80,7 @@ class JsonSchemaCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiterString = "=>",
-            textBlock =
-                    """
+    @CsvSource(delimiterString = "=>", textBlock = """
             date-time => 1998-12-31T15:59:60.1234567890123-08:00 => 1998-12-31T15:59:60Z
             time => 08:30:06Z => 08:30:06
             duration => P1DT2H => P1H
@@ -113,14 +102,17 @@ class JsonSchemaCheckTest {
 
     @Test
     void aFittingPayloadIsItsOwnBody() throws InvalidContractException {
-        assertThat(schema("{'const':{'a':1}}").check(json("{ 'a': 1.0 }")).body()).isEqualTo(json("{ 'a': 1.0 }"));
+        assertThat(schema("{'const':{'a':1}}").check(json("{ 'a': 1.0 }")).body())
+                .isEqualTo(json("{ 'a': 1.0 }"));
     }
 
     @Test
     void checksLongTextsAndDeepPayloads() throws InvalidContractException {
         String text = "'a:" + "b%20/".repeat(100_000) + "'";
-        assertThat(check(schema("{'pattern':'^(.|\\\\n)*$','format':'uri'}"), text)).isEmpty();
-        assertThat(check(schema("{'pattern':'^(a+)+$'}"), "'" + "a".repeat(5_000) + "!'")).contains("text that matches");
+        assertThat(check(schema("{'pattern':'^(.|\\\\n)*$','format':'uri'}"), text))
+                .isEmpty();
+        assertThat(check(schema("{'pattern':'^(a+)+$'}"), "'" + "a".repeat(5_000) + "!'"))
+                .contains("text that matches");
         Contract tree = schema("{'anyOf':[{'type':'null'},{'allOf':[{'type':'array','items':{'$ref':'#'}}]}]}");
         assertThat(check(tree, "[".repeat(100) + "]".repeat(100))).isEmpty();
     }
@@ -159,14 +151,16 @@ class JsonSchemaCheckTest {
     /** Without line ends and spaces, these characters mean the same to the JDK as in ECMA-262. */
     @Property(seed = "1", tries = 3_000)
     void bothMatchersAgreeWithTheUntranslatedPattern(
-            @ForAll @StringLength(max = 7) @Chars({'a', 'b', '(', ')', '|', '*', '+', '?', '.', '^', '$'}) String pattern,
+            @ForAll @StringLength(max = 7) @Chars({'a', 'b', '(', ')', '|', '*', '+', '?', '.', '^', '$'})
+                    String pattern,
             @ForAll @StringLength(max = 5) @Chars({'a', 'b'}) String text) {
         Budget budget = Budget.open();
         try (budget) {
             if (Regex.isEcma(pattern)) {
                 boolean expected = Pattern.compile(pattern).matcher(text).find();
                 assertThat(Regex.compile(pattern).matches(text)).isEqualTo(expected);
-                assertThat(Regex.compile("(?=)(?:" + pattern + ")").matches(text)).isEqualTo(expected);
+                assertThat(Regex.compile("(?=)(?:" + pattern + ")").matches(text))
+                        .isEqualTo(expected);
             }
         }
     }
@@ -186,14 +180,35 @@ class JsonSchemaCheckTest {
     @Provide
     Arbitrary<String> schemas() {
         Arbitrary<String> leaves = Arbitraries.of(
-                "false", "{'type':'null'}", "{'const':1}", "{'enum':[1]}", "{'maximum':1}", "{'multipleOf':2}",
-                "{'pattern':'^a'}", "{'format':'email'}", "{'maxLength':1}", "{'maxItems':0}", "{'maxProperties':0}",
-                "{'uniqueItems':true}", "{'required':['b']}", "{'dependentRequired':{'a':['b']}}");
+                "false",
+                "{'type':'null'}",
+                "{'const':1}",
+                "{'enum':[1]}",
+                "{'maximum':1}",
+                "{'multipleOf':2}",
+                "{'pattern':'^a'}",
+                "{'format':'email'}",
+                "{'maxLength':1}",
+                "{'maxItems':0}",
+                "{'maxProperties':0}",
+                "{'uniqueItems':true}",
+                "{'required':['b']}",
+                "{'dependentRequired':{'a':['b']}}");
         Arbitrary<String> frames = Arbitraries.of(
-                "{'properties':{'a':%s}}", "{'additionalProperties':%s}", "{'unevaluatedProperties':%s}",
-                "{'patternProperties':{'h':%s}}", "{'propertyNames':%s}", "{'items':%s}", "{'unevaluatedItems':%s}",
-                "{'contains':%s}", "{'not':%s}", "{'anyOf':[%s,false]}", "{'oneOf':[%s,{'type':'null'}]}", "{'if':{},'then':%s}");
-        return Arbitraries.recursive(() -> leaves, inner -> inner.flatMap(each -> frames.map(frame -> frame.replace("%s", each))), 0, 3);
+                "{'properties':{'a':%s}}",
+                "{'additionalProperties':%s}",
+                "{'unevaluatedProperties':%s}",
+                "{'patternProperties':{'h':%s}}",
+                "{'propertyNames':%s}",
+                "{'items':%s}",
+                "{'unevaluatedItems':%s}",
+                "{'contains':%s}",
+                "{'not':%s}",
+                "{'anyOf':[%s,false]}",
+                "{'oneOf':[%s,{'type':'null'}]}",
+                "{'if':{},'then':%s}");
+        return Arbitraries.recursive(
+                () -> leaves, inner -> inner.flatMap(each -> frames.map(frame -> frame.replace("%s", each))), 0, 3);
     }
 
     @Provide

@@ -32,11 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class JsonSchemaLoadTest {
 
     @ParameterizedTest
-    @CsvSource(
-            delimiterString = "=>",
-            quoteCharacter = '`',
-            textBlock =
-                    """
+    @CsvSource(delimiterString = "=>", quoteCharacter = '`', textBlock = """
             {'requird':['a']} => did you mean 'required'?
             {'properties':{'a':{'max_length':1}}} => at /properties/a: 'max_length' is no keyword; did you mean 'maxLength'?
             {'ref':'a.json'} => did you mean '$ref'?
@@ -75,22 +71,19 @@ class JsonSchemaLoadTest {
 
     @Test
     void acceptsTheKeywordsOfTools() {
-        assertThat(problems(
-                        FILE,
-                        """
+        assertThat(problems(FILE, """
                         {'$schema':'http://json-schema.org/draft-07/schema#','$id':'#/a b','id':'order','version':2,
                          'javaType':'a.B','existingJavaType':'a.B','javaEnumNames':[],'example':{'requird':1},
                          'connect.index':0,'connect.type':'int64','confluent:tags':['PII'],'format':'int64',
                          'discriminator':{'propertyName':'kind'},'nullable':false,'x-required':1,'deprecated':true,
-                         'markdownDescription':'','properties':{'secret':{},'requird':{},'$ref':{}}}"""))
-                .isEmpty();
+                         'markdownDescription':'','properties':{'secret':{},'requird':{},'$ref':{}}}""")).isEmpty();
     }
 
     @Test
     void fetchesNothing(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("money.json"), "{}");
         try (ServerSocketChannel server = ServerSocketChannel.open()) {
-            server.bind(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0))
+            server.bind(new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0))
                     .configureBlocking(false);
             String own = "http://127.0.0.1:" + server.socket().getLocalPort() + "/money.json";
             for (String address : new String[] {own, file.toUri().toString(), "classpath:draft-07/schema"}) {
@@ -126,17 +119,14 @@ class JsonSchemaLoadTest {
         Compiled.Source source = ((LoadedContract) contract).compiled().source();
         Map<String, String> registered = new HashMap<>(Map.of("root", source.text()));
         addReferences(source, registered);
-        assertThat(registered).containsOnlyKeys("root", "my types/money.json", "my types/currency.JSON", "urn:acme:card");
+        assertThat(registered)
+                .containsOnlyKeys("root", "my types/money.json", "my types/currency.JSON", "urn:acme:card");
         assertThat(new JsonSchemaFormat().compile("root", registered, "").fingerprint())
                 .isEqualTo(contract.fingerprint());
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiterString = "=>",
-            quoteCharacter = '`',
-            textBlock =
-                    """
+    @CsvSource(delimiterString = "=>", quoteCharacter = '`', textBlock = """
             {'properties':{'headers':{'items':{'properties':{'a.b':SECRET}}}}} => $.'headers'[*].'a.b'
             {'properties':{'a':{'properties':{'b\\'':SECRET}}}} => $.'a'
             {'properties':{'a':{'x-secret':true,'items':SECRET},'b':{'x-secret':false}}} => $.'a'
@@ -159,7 +149,8 @@ class JsonSchemaLoadTest {
     @Test
     void hidesAnAncestorWhereSecretsHaveTooManyPaths() throws InvalidContractException {
         String definitions = IntStream.range(0, 40)
-                .mapToObj(i -> "'d%d':{'properties':{'a':{'$ref':'#/$defs/d%d'},'b':{'$ref':'#/$defs/d%2$d'}}}".formatted(i, i + 1))
+                .mapToObj(i -> "'d%d':{'properties':{'a':{'$ref':'#/$defs/d%d'},'b':{'$ref':'#/$defs/d%2$d'}}}"
+                        .formatted(i, i + 1))
                 .collect(Collectors.joining(","));
         Contract contract = schema("{'$ref':'#/$defs/d0','$defs':{" + definitions + ",'d40':{'x-secret':true}}}");
         assertThat(contract.secretPaths()).hasSizeBetween(2, 1_000);
@@ -172,7 +163,8 @@ class JsonSchemaLoadTest {
 
     @Test
     void fingerprintIgnoresOnlyLayoutAndDocumentation() throws InvalidContractException {
-        String plain = schema("{'type':'object','properties':{'a':{'maximum':10}}}").fingerprint();
+        String plain =
+                schema("{'type':'object','properties':{'a':{'maximum':10}}}").fingerprint();
         assertThat(schema("{'properties': {'a': {'description':'', 'x-secret':true, 'maximum':10.0}}, 'type':'object'}")
                         .fingerprint())
                 .isEqualTo(plain);

@@ -86,13 +86,13 @@ public final class SchemaSuite {
         files.put("a.b.v1.schema.json", Bytes.of(JSON.writeValueAsBytes(schema)));
         Contract contract;
         try {
-            contract = Formats.require("the suite")
-                    .load(files)
-                    .all()
-                    .get(0);
+            contract = Formats.require("the suite").load(files).all().get(0);
         } catch (InvalidContractException e) {
             boolean isClear = !e.problems().get(0).contains("Exception");
-            add(isClear ? Outcome.REFUSED : Outcome.WRONG, group.path("tests").size(), name + ": " + e.problems().get(0));
+            add(
+                    isClear ? Outcome.REFUSED : Outcome.WRONG,
+                    group.path("tests").size(),
+                    name + ": " + e.problems().get(0));
             return;
         }
         for (JsonNode test : group.path("tests")) {
@@ -136,7 +136,9 @@ public final class SchemaSuite {
 
     private static List<Path> filesIn(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(file -> file.toString().endsWith(".json")).sorted().toList();
+            return files.filter(file -> file.toString().endsWith(".json"))
+                    .sorted()
+                    .toList();
         }
     }
 

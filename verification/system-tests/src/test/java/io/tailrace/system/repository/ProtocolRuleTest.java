@@ -34,25 +34,20 @@ class ProtocolRuleTest {
             List.of("core", "cdc-engine", "outbox-router", "command-executor", "integrations/testing");
 
     /** By class, the literals that only look like a word of the protocol. */
-    private static final Map<String, Set<String>> OTHER_MEANINGS = Map.of(
-            "JsonRedactor",
-            Set.of("null"), // JSON's null
-            "SecretPaths",
-            Set.of("null"),
-            "RecordKind",
-            Set.of("control"), // A kind, not the stage
-            "DeadLetterAdmin",
-            Set.of("skip", "discard"), // Verbs in an error message
-            "RouterTopology",
-            Set.of("lane"), // A store
-            "ScheduleText",
-            Set.of("paused"), // A word of a message
-            "SubscriptionConfig",
-            Set.of("missing"), // A component
-            "Trouble",
-            Set.of("run-now", "paused"), // Verbs of the command line
-            "Upkeep",
-            Set.of("upkeep")); // A part
+    private static final Map<String, Set<String>> OTHER_MEANINGS = Map.ofEntries(
+            Map.entry("JsonRedactor", Set.of("null")), // JSON's null
+            Map.entry("SecretPaths", Set.of("null")),
+            Map.entry("Term", Set.of("null")), // A type of JSON Schema
+            Map.entry("Lint", Set.of("null")),
+            Map.entry("Linker", Set.of("null")), // A type of Avro
+            Map.entry("Scalar", Set.of("null")),
+            Map.entry("RecordKind", Set.of("control")), // A kind, not the stage
+            Map.entry("DeadLetterAdmin", Set.of("skip", "discard")), // Verbs in an error message
+            Map.entry("RouterTopology", Set.of("lane")), // A store
+            Map.entry("ScheduleText", Set.of("paused")), // A word of a message
+            Map.entry("SubscriptionConfig", Set.of("missing")), // A component
+            Map.entry("Trouble", Set.of("run-now", "paused")), // Verbs of the command line
+            Map.entry("Upkeep", Set.of("upkeep"))); // A part
 
     private static final List<Source> SOURCES = new ArrayList<>();
 
