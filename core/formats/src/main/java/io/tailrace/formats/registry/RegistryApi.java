@@ -120,7 +120,7 @@ final class RegistryApi {
         if (answer.errorCode() == READ_ONLY) {
             throw http.unavailable("is read-only for the subject " + subject + "; publish to the primary registry");
         }
-        if (answer.errorCode() != 0 && (answer.status() == INCOMPATIBLE || answer.status() == INVALID)) {
+        if (answer.status() == INCOMPATIBLE || answer.status() == INVALID) {
             throw new InvalidContractException(refusal(subject, draft, answer));
         }
         return answer.require("/id", JsonNode::isInt).intValue();
@@ -134,7 +134,7 @@ final class RegistryApi {
     }
 
     private static String refusal(String subject, Draft draft, Answer answer) {
-        String message = answer.json().path("message").asText().replaceAll("[\\p{C}\\p{Z}]+", " ");
+        String message = answer.json().path("message").asText("no reason given").replaceAll("[\\p{C}\\p{Z}]+", " ");
         String reason = message.substring(0, Math.min(message.length(), MAX_MESSAGE_LENGTH));
         if (answer.status() == INVALID) {
             return "the registry refuses the schema for the subject %s as invalid (%s)".formatted(subject, reason);

@@ -113,7 +113,8 @@ class RealRegistryTest {
         assertThatThrownBy(() -> registry.publish("strict", avro("id", "boolean")))
                 .isInstanceOf(InvalidContractException.class)
                 .hasMessageStartingWith("order.v1.avsc: the registry refuses the schema as incompatible")
-                .hasMessageContaining("subject strict");
+                .hasMessageContaining("subject strict")
+                .hasMessageNotContaining("no reason given");
     }
 
     /** This registry identifies a schema by its own text alone. */
