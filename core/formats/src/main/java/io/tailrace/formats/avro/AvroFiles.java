@@ -49,7 +49,8 @@ final class AvroFiles {
         static Definition of(String file, JsonNode json, String enclosing, boolean isTopLevel) {
             String name = json.path("name").asText();
             int dot = name.lastIndexOf('.');
-            String namespace = json.path("namespace").isTextual() ? json.path("namespace").asText() : enclosing;
+            String namespace =
+                    json.path("namespace").isTextual() ? json.path("namespace").asText() : enclosing;
             return new Definition(
                     file, json, dot < 0 ? namespace : name.substring(0, dot), name.substring(dot + 1), isTopLevel);
         }

@@ -47,8 +47,8 @@ final class Decoding {
                 throw new UnreadableException("has more bytes than its schema describes");
             }
         } catch (IOException e) {
-            return Decoded.unreadable(
-                    "the Avro value " + (e instanceof UnreadableException ? e.getMessage() : "cannot be written as JSON"));
+            return Decoded.unreadable("the Avro value "
+                    + (e instanceof UnreadableException ? e.getMessage() : "cannot be written as JSON"));
         }
         return Decoded.of(Bytes.of(output.toByteArray()));
     }

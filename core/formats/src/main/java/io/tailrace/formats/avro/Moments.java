@@ -79,7 +79,8 @@ final class Moments {
                 unit.expectation("a time such as 12:00:00"),
                 (value, out) -> {
                     LocalTime time = Times.time(value.textValue());
-                    return time != null && write(unit.count(LocalDate.EPOCH.atTime(time).toInstant(ZoneOffset.UTC)), out);
+                    return time != null
+                            && write(unit.count(LocalDate.EPOCH.atTime(time).toInstant(ZoneOffset.UTC)), out);
                 },
                 in -> {
                     long units = in.readLong();
@@ -152,7 +153,12 @@ final class Moments {
         // Without months, java.time.Duration can read the text; without a time, java.time.Period can.
         String text = (months == 0 ? "" : months + "M")
                 + (days == 0 && months + millis > 0 ? "" : days + "D")
-                + (millis == 0 ? "" : "T" + BigDecimal.valueOf(millis, 3).stripTrailingZeros().toPlainString() + "S");
+                + (millis == 0
+                        ? ""
+                        : "T"
+                                + BigDecimal.valueOf(millis, 3)
+                                        .stripTrailingZeros()
+                                        .toPlainString() + "S");
         in.json().writeString("P" + text);
     }
 }

@@ -20,7 +20,8 @@ final class RecordType implements AvroType {
     private final Set<String> names = new HashSet<>();
 
     /** @param encodedDefault null if the payload must have the field */
-    private record Field(SerializedString name, AvroType type, @Nullable Bytes encodedDefault) {}
+    private record Field(
+            SerializedString name, AvroType type, @Nullable Bytes encodedDefault) {}
 
     RecordType(String name) {
         this.name = name;

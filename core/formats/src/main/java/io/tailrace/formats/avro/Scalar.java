@@ -28,7 +28,11 @@ final class Scalar implements AvroType {
     private static final int MAX_LISTED_SYMBOLS = 10;
 
     static final Scalar NULL = new Scalar(
-            "null", Preference.NARROWEST, Set.of(JsonNodeType.NULL), (value, out) -> true, in -> in.json().writeNull());
+            "null",
+            Preference.NARROWEST,
+            Set.of(JsonNodeType.NULL),
+            (value, out) -> true,
+            in -> in.json().writeNull());
 
     static final Scalar BOOLEAN = new Scalar(
             "true or false",

@@ -70,22 +70,21 @@ final class TypeCompiler {
     }
 
     private AvroType define(Schema schema) throws InvalidContractException {
-        AvroType underlying =
-                switch (schema.getType()) {
-                    case NULL -> Scalar.NULL;
-                    case BOOLEAN -> Scalar.BOOLEAN;
-                    case INT -> Scalar.INT;
-                    case LONG -> Scalar.LONG;
-                    case FLOAT -> Scalar.FLOAT;
-                    case DOUBLE -> Scalar.DOUBLE;
-                    case STRING -> Scalar.STRING;
-                    case BYTES, FIXED -> Scalar.bytes(sizeOf(schema));
-                    case ENUM -> enumeration(schema);
-                    case ARRAY -> new ArrayType(type(schema.getElementType()));
-                    case MAP -> new MapType(type(schema.getValueType()));
-                    case UNION -> union(schema);
-                    case RECORD -> record(schema);
-                };
+        AvroType underlying = switch (schema.getType()) {
+            case NULL -> Scalar.NULL;
+            case BOOLEAN -> Scalar.BOOLEAN;
+            case INT -> Scalar.INT;
+            case LONG -> Scalar.LONG;
+            case FLOAT -> Scalar.FLOAT;
+            case DOUBLE -> Scalar.DOUBLE;
+            case STRING -> Scalar.STRING;
+            case BYTES, FIXED -> Scalar.bytes(sizeOf(schema));
+            case ENUM -> enumeration(schema);
+            case ARRAY -> new ArrayType(type(schema.getElementType()));
+            case MAP -> new MapType(type(schema.getValueType()));
+            case UNION -> union(schema);
+            case RECORD -> record(schema);
+        };
         if (schema.getProp(LOGICAL_TYPE) == null) {
             return underlying;
         }

@@ -32,7 +32,8 @@ final class UnionType implements AvroType {
             candidates.put(
                     kind,
                     IntStream.range(0, branches.size())
-                            .mapToObj(i -> new Branch(i, branches.get(i), branches.get(i).preference(kind)))
+                            .mapToObj(i -> new Branch(
+                                    i, branches.get(i), branches.get(i).preference(kind)))
                             .filter(branch -> branch.preference() != Preference.NEVER)
                             .sorted(Comparator.comparing(Branch::preference))
                             .toList());

@@ -89,7 +89,8 @@ public final class HttpRegistry implements Registry {
         }
         String type = loaded(contract).format().registryType();
         try {
-            int id = api.register(subject, draft(type, loaded(contract).compiled().source(), new HashMap<>()));
+            int id = api.register(
+                    subject, draft(type, loaded(contract).compiled().source(), new HashMap<>()));
             if (!confirms(id, contract)) {
                 // Some registries take a known text for a known schema, although its references have changed.
                 throw new InvalidContractException(("the registry answered with the id %d, which is another schema;"

@@ -37,7 +37,8 @@ final class Pem {
         List<Certificate> chain = certificates(pem);
         KeyFactory keys = KeyFactory.getInstance(chain.get(0).getPublicKey().getAlgorithm());
         KeyStore store = emptyStore();
-        store.setKeyEntry("client", keys.generatePrivate(key(pem, password)), password, chain.toArray(Certificate[]::new));
+        store.setKeyEntry(
+                "client", keys.generatePrivate(key(pem, password)), password, chain.toArray(Certificate[]::new));
         return store;
     }
 
@@ -52,7 +53,8 @@ final class Pem {
         }
         EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encrypted.get(0));
         // For PBES2, which OpenSSL writes, Java 17 gives the cipher's name only as the text of its parameters.
-        String algorithm = info.getAlgName().equals("PBES2") ? info.getAlgParameters().toString() : info.getAlgName();
+        String algorithm =
+                info.getAlgName().equals("PBES2") ? info.getAlgParameters().toString() : info.getAlgName();
         Cipher cipher = Cipher.getInstance(algorithm);
         cipher.init(
                 Cipher.DECRYPT_MODE,
@@ -64,7 +66,8 @@ final class Pem {
     private static List<Certificate> certificates(String pem) throws GeneralSecurityException {
         List<Certificate> certificates = new ArrayList<>();
         for (byte[] block : blocks(pem, "CERTIFICATE")) {
-            certificates.add(CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(block)));
+            certificates.add(
+                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(block)));
         }
         if (certificates.isEmpty()) {
             throw new KeyStoreException("it has no certificate in PEM");
@@ -73,7 +76,8 @@ final class Pem {
     }
 
     private static List<byte[]> blocks(String pem, String label) throws KeyStoreException {
-        Matcher block = Pattern.compile("-----BEGIN " + label + "-----([^-]*)-----END").matcher(pem);
+        Matcher block =
+                Pattern.compile("-----BEGIN " + label + "-----([^-]*)-----END").matcher(pem);
         try {
             return block.results()
                     .map(each -> Base64.getMimeDecoder().decode(each.group(1)))

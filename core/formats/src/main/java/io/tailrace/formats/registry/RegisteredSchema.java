@@ -46,7 +46,8 @@ record RegisteredSchema(String type, String text, Map<String, String> references
     }
 
     String toJson() {
-        ObjectNode json = JsonNodeFactory.instance.objectNode().put("type", type).put("schema", text);
+        ObjectNode json =
+                JsonNodeFactory.instance.objectNode().put("type", type).put("schema", text);
         ObjectNode texts = json.putObject("references");
         new TreeMap<>(references).forEach(texts::put);
         return json.toString();
@@ -56,7 +57,8 @@ record RegisteredSchema(String type, String text, Map<String, String> references
     int size() {
         return text.length()
                 + references.entrySet().stream()
-                        .mapToInt(each -> each.getKey().length() + each.getValue().length())
+                        .mapToInt(
+                                each -> each.getKey().length() + each.getValue().length())
                         .sum();
     }
 
@@ -66,8 +68,8 @@ record RegisteredSchema(String type, String text, Map<String, String> references
 
     Compiled compile(List<Format> formats) throws InvalidContractException {
         if (isTooLarge()) {
-            throw new InvalidContractException("it has more than %d MiB or %d references"
-                    .formatted(MAX_SIZE >> 20, MAX_REFERENCES));
+            throw new InvalidContractException(
+                    "it has more than %d MiB or %d references".formatted(MAX_SIZE >> 20, MAX_REFERENCES));
         }
         Format format = formats.stream()
                 .filter(each -> each.registryType().equals(type))
@@ -83,7 +85,8 @@ record RegisteredSchema(String type, String text, Map<String, String> references
             return format.compile(root, files, "");
         } catch (RuntimeException | StackOverflowError e) {
             // Whoever may register a schema must not be able to stop its readers.
-            throw new InvalidContractException("reading it ended with " + e.getClass().getSimpleName());
+            throw new InvalidContractException(
+                    "reading it ended with " + e.getClass().getSimpleName());
         }
     }
 }

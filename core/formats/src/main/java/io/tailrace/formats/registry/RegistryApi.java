@@ -44,8 +44,10 @@ final class RegistryApi {
     record Draft(String type, String text, List<Reference> references) {
 
         private String toJson() {
-            ObjectNode json =
-                    JsonNodeFactory.instance.objectNode().put("schemaType", type).put("schema", text);
+            ObjectNode json = JsonNodeFactory.instance
+                    .objectNode()
+                    .put("schemaType", type)
+                    .put("schema", text);
             ArrayNode list = json.putArray("references");
             for (Reference each : references) {
                 list.addObject()
@@ -97,7 +99,8 @@ final class RegistryApi {
             return Optional.empty();
         }
         Map<String, String> texts = new HashMap<>();
-        RegisteredSchema schema = new RegisteredSchema(answer.json().path("schemaType").asText("AVRO"), text(answer), texts);
+        RegisteredSchema schema =
+                new RegisteredSchema(answer.json().path("schemaType").asText("AVRO"), text(answer), texts);
         Queue<Reference> open = new ArrayDeque<>(references(answer));
         while (!open.isEmpty() && !schema.isTooLarge()) {
             Reference next = open.remove();

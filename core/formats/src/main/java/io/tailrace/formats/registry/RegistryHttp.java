@@ -129,7 +129,8 @@ final class RegistryHttp {
             http = open(method, path, limit);
             int status = awaitStatus(http, body, deadline);
             try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
-                return new Answer(method + " " + path, status, in == null ? MissingNode.getInstance() : read(in, deadline));
+                return new Answer(
+                        method + " " + path, status, in == null ? MissingNode.getInstance() : read(in, deadline));
             }
         } catch (IOException e) {
             if (http != null) {
@@ -141,7 +142,8 @@ final class RegistryHttp {
 
     private HttpURLConnection open(String method, String path, Duration limit)
             throws IOException, RegistryUnavailableException {
-        HttpURLConnection http = (HttpURLConnection) URI.create(url + path).toURL().openConnection();
+        HttpURLConnection http =
+                (HttpURLConnection) URI.create(url + path).toURL().openConnection();
         if (http instanceof HttpsURLConnection https) {
             tls.sockets().ifPresent(https::setSSLSocketFactory);
         }
@@ -151,7 +153,8 @@ final class RegistryHttp {
         http.setConnectTimeout((int) timeout.toMillis());
         http.setReadTimeout((int) limit.toMillis());
         http.setRequestProperty("Accept", CONTENT_TYPE + ", application/json");
-        Optional<String> authorization = settings.authorization().map(value -> value.current().strip());
+        Optional<String> authorization =
+                settings.authorization().map(value -> value.current().strip());
         if (authorization.isPresent()) {
             // The JDK's own refusal would quote the value.
             if (authorization.get().chars().anyMatch(each -> each < ' ' || each > '~')) {
@@ -165,7 +168,8 @@ final class RegistryHttp {
     /** The read timeout bounds only each read, so a timer ends a request whose headers trickle in. */
     private static int awaitStatus(HttpURLConnection http, @Nullable Bytes body, Deadline deadline) throws IOException {
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        CompletableFuture<Void> unused = answered.completeOnTimeout(false, deadline.remainingNanos(), TimeUnit.NANOSECONDS)
+        CompletableFuture<Void> unused = answered.completeOnTimeout(
+                        false, deadline.remainingNanos(), TimeUnit.NANOSECONDS)
                 .thenAccept(isInTime -> {
                     if (!isInTime) {
                         http.disconnect();

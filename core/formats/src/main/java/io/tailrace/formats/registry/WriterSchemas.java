@@ -136,8 +136,8 @@ final class WriterSchemas {
             Compiled compiled = schema.compile(formats);
             return compiled::decode;
         } catch (InvalidContractException e) {
-            Decoded unreadable = Decoded.unreadable(
-                    "the schema " + id + " cannot be used: " + String.join("; ", e.problems()));
+            Decoded unreadable =
+                    Decoded.unreadable("the schema " + id + " cannot be used: " + String.join("; ", e.problems()));
             return body -> unreadable;
         }
     }
@@ -148,7 +148,8 @@ final class WriterSchemas {
 
     private synchronized void cache(int id, Known entry) {
         Known replaced = known.put(id, entry);
-        totalSize += entry.schema().size() - (replaced == null ? 0 : replaced.schema().size());
+        totalSize += entry.schema().size()
+                - (replaced == null ? 0 : replaced.schema().size());
         Iterator<Known> eldest = known.values().iterator();
         while (known.size() > MAX_SCHEMAS || totalSize > MAX_TOTAL_SIZE) {
             totalSize -= eldest.next().schema().size();

@@ -81,7 +81,8 @@ class AvroLoadingTest {
                 .hasMessageContaining("a.v1.avsc and b.v1.avsc define the type shop.Address differently");
 
         others.put("address.avsc", CITY);
-        assertThat(roundTrip(contract(schema, others), "{'to':{'city':'Oslo'}}")).isEqualTo("{'to':{'city':'Oslo'}}");
+        assertThat(roundTrip(contract(schema, others), "{'to':{'city':'Oslo'}}"))
+                .isEqualTo("{'to':{'city':'Oslo'}}");
     }
 
     @Test
@@ -153,12 +154,21 @@ class AvroLoadingTest {
                         field("earlier", "['null','Order']")),
                 Map.of(
                         "card.avsc",
-                        record("Card", field("brand", "'string'"), "{'name':'number','type':'string','x-secret':true}")));
+                        record(
+                                "Card",
+                                field("brand", "'string'"),
+                                "{'name':'number','type':'string','x-secret':true}")));
 
         assertThat(compiled.secretPaths())
                 .map(path -> path.replace("\"", ""))
                 .containsExactlyInAnyOrder(
-                        "$.headers", "$.cards[*].number", "$.spare.number", "$.pins.*", "$.key", "$.oldKey", "$.earlier");
+                        "$.headers",
+                        "$.cards[*].number",
+                        "$.spare.number",
+                        "$.pins.*",
+                        "$.key",
+                        "$.oldKey",
+                        "$.earlier");
     }
 
     @Test

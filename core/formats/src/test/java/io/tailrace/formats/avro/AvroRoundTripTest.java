@@ -46,7 +46,9 @@ class AvroRoundTripTest {
         byte[] body = Objects.requireNonNull(checked.body()).array();
         byte[] expected = write(shape.schema(), value.datum(), false);
         Schema registered = new Schema.Parser().parse(compiled.source().text());
-        assertThat(read(registered, body)).as("%s", shape.schema()).hasToString(read(shape.schema(), expected).toString());
+        assertThat(read(registered, body))
+                .as("%s", shape.schema())
+                .hasToString(read(shape.schema(), expected).toString());
         assertThat(body).isEqualTo(expected);
         assertThat(compile(compiled.source().text(), "").fingerprint()).isEqualTo(compiled.fingerprint());
     }

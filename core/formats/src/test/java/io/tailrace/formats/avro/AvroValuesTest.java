@@ -142,7 +142,10 @@ class AvroValuesTest {
                 "{'name':'tax','type':" + TYPES.get("money") + ",'default':'\\u00ff'}",
                 "{'name':'at','type':{'type':'long','logicalType':'timestamp-millis'},'default':0}",
                 "{'name':'size','default':{'w':[1]},'type':"
-                        + record("Size", field("w", "{'type':'array','items':'int'}"), "{'name':'h','type':'float','default':'NaN'}")
+                        + record(
+                                "Size",
+                                field("w", "{'type':'array','items':'int'}"),
+                                "{'name':'h','type':'float','default':'NaN'}")
                         + "}",
                 field("coupon", "['null','string']"),
                 "{'name':'total','type':" + TYPES.get("money") + ",'default':''}"));
@@ -158,7 +161,9 @@ class AvroValuesTest {
     @Test
     void violationsNameThePathButNoValueOrKey() throws Exception {
         Compiled compiled = contract(order(
-                field("items", "{'type':'array','items':['null'," + record("Item", field("price", TYPES.get("money"))) + "]}"),
+                field(
+                        "items",
+                        "{'type':'array','items':['null'," + record("Item", field("price", TYPES.get("money"))) + "]}"),
                 field("pins", "{'type':'map','values':'int'}")));
 
         assertThat(roundTrip(compiled, "{'items':[null,{'price':'hunter2'}],'pins':{'alice':'hunter2'},'extra':1}"))
@@ -181,7 +186,8 @@ class AvroValuesTest {
 
         String payload = "{'b':1,'next':".repeat(60) + "null" + "}".repeat(60);
 
-        assertThat(roundTrip(compiled, payload)).isEqualTo("$: expected a payload that can be checked in 5000000 steps");
+        assertThat(roundTrip(compiled, payload))
+                .isEqualTo("$: expected a payload that can be checked in 5000000 steps");
     }
 
     @Test

@@ -35,7 +35,6 @@ import org.apache.avro.Conversions;
 import org.apache.avro.LogicalType;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
-import org.apache.avro.Schema.Type;
 import org.apache.avro.data.TimeConversions;
 import org.apache.avro.generic.GenericData;
 import org.apache.avro.util.TimePeriod;
@@ -140,14 +139,14 @@ final class RandomAvro {
         int scale = random.nextInt(precision + 1);
         LogicalType decimal = LogicalTypes.decimal(precision, scale);
         return switch (random.nextInt(SCALARS)) {
-            case 0 -> new Shape(Schema.create(Type.NULL), () -> new Value(NullNode.instance, null));
-            case 1 -> plain(Type.BOOLEAN, random::nextBoolean);
-            case 2 -> plain(Type.INT, () -> random.nextInt() >> random.nextInt(Integer.SIZE));
-            case 3 -> plain(Type.LONG, () -> random.nextLong() >> random.nextInt(Long.SIZE));
-            case 4 -> plain(Type.FLOAT, () -> Math.scalb(random.nextFloat() + 1, random.nextInt(270) - 145));
-            case 5 -> plain(Type.DOUBLE, () -> -Math.scalb(random.nextDouble() + 1, random.nextInt(2_090) - 1_070));
-            case 6 -> plain(Type.STRING, this::text);
-            case 7 -> plain(Type.BYTES, () -> ByteBuffer.wrap(bytes(random.nextInt(80))));
+            case 0 -> new Shape(Schema.create(Schema.Type.NULL), () -> new Value(NullNode.instance, null));
+            case 1 -> plain(Schema.Type.BOOLEAN, random::nextBoolean);
+            case 2 -> plain(Schema.Type.INT, () -> random.nextInt() >> random.nextInt(Integer.SIZE));
+            case 3 -> plain(Schema.Type.LONG, () -> random.nextLong() >> random.nextInt(Long.SIZE));
+            case 4 -> plain(Schema.Type.FLOAT, () -> Math.scalb(random.nextFloat() + 1, random.nextInt(270) - 145));
+            case 5 -> plain(Schema.Type.DOUBLE, () -> -Math.scalb(random.nextDouble() + 1, random.nextInt(2_090) - 1_070));
+            case 6 -> plain(Schema.Type.STRING, this::text);
+            case 7 -> plain(Schema.Type.BYTES, () -> ByteBuffer.wrap(bytes(random.nextInt(80))));
             case 8 -> {
                 Schema schema = fixed(random.nextInt(5));
                 yield plain(schema, () -> new GenericData.Fixed(schema, bytes(schema.getFixedSize())));
@@ -159,20 +158,21 @@ final class RandomAvro {
             }
             case 10 ->
                 logical(
-                        decimal.addToSchema(random.nextBoolean() ? fixed(17) : Schema.create(Type.BYTES)),
+                        decimal.addToSchema(random.nextBoolean() ? fixed(17) : Schema.create(Schema.Type.BYTES)),
                         new Conversions.DecimalConversion(),
                         () -> decimal(precision, scale));
             case 11 -> logical(new Conversions.BigDecimalConversion(), () -> decimal(precision, scale));
             case 12 ->
                 logical(
-                        LogicalTypes.uuid().addToSchema(random.nextBoolean() ? fixed(16) : Schema.create(Type.STRING)),
+                        LogicalTypes.uuid().addToSchema(random.nextBoolean() ? fixed(16) : Schema.create(Schema.Type.STRING)),
                         new Conversions.UUIDConversion(),
                         () -> new UUID(random.nextLong(), random.nextLong()));
             case 13 ->
                 logical(
                         LogicalTypes.duration().addToSchema(fixed(12)),
                         new Conversions.DurationConversion(),
-                        () -> TimePeriod.of(random.nextLong(1, 1L << 32), 1 + random.nextInt(99), 1 + random.nextInt(1 << 30)));
+                        () -> TimePeriod.of(
+                                random.nextLong(1, 1L << 32), 1 + random.nextInt(99), 1 + random.nextInt(1 << 30)));
             default -> moment();
         };
     }
@@ -180,8 +180,10 @@ final class RandomAvro {
     private Shape moment() {
         return switch (random.nextInt(9)) {
             case 0 -> logical(new TimeConversions.DateConversion(), () -> LocalDate.from(local(ChronoUnit.DAYS)));
-            case 1 -> logical(new TimeConversions.TimeMillisConversion(), () -> LocalTime.from(local(ChronoUnit.MILLIS)));
-            case 2 -> logical(new TimeConversions.TimeMicrosConversion(), () -> LocalTime.from(local(ChronoUnit.MICROS)));
+            case 1 ->
+                logical(new TimeConversions.TimeMillisConversion(), () -> LocalTime.from(local(ChronoUnit.MILLIS)));
+            case 2 ->
+                logical(new TimeConversions.TimeMicrosConversion(), () -> LocalTime.from(local(ChronoUnit.MICROS)));
             case 3 -> logical(new TimeConversions.TimestampMillisConversion(), () -> instant(ChronoUnit.MILLIS));
             case 4 -> logical(new TimeConversions.TimestampMicrosConversion(), () -> instant(ChronoUnit.MICROS));
             case 5 -> logical(new TimeConversions.TimestampNanosConversion(), () -> instant(ChronoUnit.NANOS));
@@ -191,7 +193,7 @@ final class RandomAvro {
         };
     }
 
-    private static Shape plain(Type type, Supplier<Object> values) {
+    private static Shape plain(Schema.Type type, Supplier<Object> values) {
         return plain(Schema.create(type), values);
     }
 
@@ -240,7 +242,9 @@ final class RandomAvro {
         } else if (value instanceof LocalDateTime local) {
             return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(local);
         } else if (value instanceof TimePeriod period) {
-            String seconds = BigDecimal.valueOf(period.getMillis(), 3).stripTrailingZeros().toPlainString();
+            String seconds = BigDecimal.valueOf(period.getMillis(), 3)
+                    .stripTrailingZeros()
+                    .toPlainString();
             return "P" + period.getMonths() + "M" + period.getDays() + "DT" + seconds + "S";
         }
         return value.toString();

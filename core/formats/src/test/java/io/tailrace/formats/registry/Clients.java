@@ -44,7 +44,8 @@ final class Clients implements SchemaStore {
 
     /** Returns a record with one field. */
     static String avsc(String field, String type) {
-        return "{\"type\":\"record\",\"name\":\"Order\",\"fields\":[{\"name\":\"" + field + "\",\"type\":\"" + type + "\"}]}";
+        return "{\"type\":\"record\",\"name\":\"Order\",\"fields\":[{\"name\":\"" + field + "\",\"type\":\"" + type
+                + "\"}]}";
     }
 
     static Contract avro(String field, String type) throws InvalidContractException {
@@ -60,7 +61,8 @@ final class Clients implements SchemaStore {
     }
 
     static Bytes encode(int id, Contract contract, String json) {
-        return Registry.frame(id, Objects.requireNonNull(contract.check(Bytes.utf8(json)).body()));
+        return Registry.frame(
+                id, Objects.requireNonNull(contract.check(Bytes.utf8(json)).body()));
     }
 
     /** Returns the JSON, or why there is none. */

@@ -74,7 +74,8 @@ class RealRegistryTest {
         int id = registry.publish(subject, order);
 
         assertThat(registry.publish(subject, order)).isEqualTo(id);
-        assertThat(server.call("GET", "/subjects/" + subject + "/versions", null)).isEqualTo("[1]");
+        assertThat(server.call("GET", "/subjects/" + subject + "/versions", null))
+                .isEqualTo("[1]");
         assertThat(registry.find(subject, order)).hasValue(id);
         assertThat(registry.confirms(id, order)).isTrue();
         assertThat(registry.confirms(id, avro("other", "int"))).isFalse();

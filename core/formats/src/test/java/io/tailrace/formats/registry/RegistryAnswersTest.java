@@ -149,7 +149,8 @@ class RegistryAnswersTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "00000000", "7b2269643a317d", "00ffffffff02"})
     void aValueWithoutTheFrameIsUnreadableWithoutARequest(String hex) throws Exception {
-        assertThat(decode(registry, Bytes.of(HexFormat.of().parseHex(hex)))).contains("does not begin with a zero byte");
+        assertThat(decode(registry, Bytes.of(HexFormat.of().parseHex(hex))))
+                .contains("does not begin with a zero byte");
         assertThat(gateway.requests()).isEmpty();
     }
 
@@ -165,7 +166,8 @@ class RegistryAnswersTest {
     void endlessReferencesAreNotFollowed() throws Exception {
         gateway.answer(exchange -> Gateway.send(exchange, 200, """
                 {"schema": "%s", "references": [{"name": "n%d", "subject": "s", "version": 1}]}
-                """.formatted("x".repeat(500_000), gateway.requests().size())));
+                """.formatted(
+                        "x".repeat(500_000), gateway.requests().size())));
 
         assertThat(decode(registry, value)).contains("it has more than 2 MiB or 500 references");
     }

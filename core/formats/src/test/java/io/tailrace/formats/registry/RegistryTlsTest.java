@@ -68,10 +68,14 @@ class RegistryTlsTest {
     @ValueSource(strings = {"PKCS12", "JKS"})
     void storesNeedNoType(String type) throws Exception {
         Registry registry = client(Map.of(
-                "truststore.location", save(trustStore(type)),
-                "truststore.password", PASSWORD,
-                "keystore.location", save(keyStore(type, "client")),
-                "keystore.password", PASSWORD));
+                "truststore.location",
+                save(trustStore(type)),
+                "truststore.password",
+                PASSWORD,
+                "keystore.location",
+                save(keyStore(type, "client")),
+                "keystore.password",
+                PASSWORD));
 
         assertThat(callerOf(registry)).isEqualTo("CN=client");
     }
@@ -161,7 +165,10 @@ class RegistryTlsTest {
         tls.init(own.getKeyManagers(), trust.getTrustManagers(), null);
         Gateway secured = Gateway.secured(tls);
         secured.answer(exchange -> {
-            CALLER.set(((HttpsExchange) exchange).getSSLSession().getPeerPrincipal().getName());
+            CALLER.set(((HttpsExchange) exchange)
+                    .getSSLSession()
+                    .getPeerPrincipal()
+                    .getName());
             Gateway.send(exchange, 200, "[]");
         });
         return secured;
@@ -220,7 +227,8 @@ class RegistryTlsTest {
         cipher.init(
                 Cipher.ENCRYPT_MODE,
                 SecretKeyFactory.getInstance(algorithm).generateSecret(new PBEKeySpec(PASSWORD.toCharArray())));
-        byte[] encrypted = cipher.doFinal(keys.getKey(name, PASSWORD.toCharArray()).getEncoded());
+        byte[] encrypted =
+                cipher.doFinal(keys.getKey(name, PASSWORD.toCharArray()).getEncoded());
         AlgorithmParameters parameters = AlgorithmParameters.getInstance("PBES2");
         parameters.init(cipher.getParameters().getEncoded());
         return pem("ENCRYPTED PRIVATE KEY", new EncryptedPrivateKeyInfo(parameters, encrypted).getEncoded());
