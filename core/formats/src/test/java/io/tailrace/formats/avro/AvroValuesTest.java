@@ -139,7 +139,7 @@ class AvroValuesTest {
         Compiled compiled = contract(order(
                 "{'name':'note','type':['null','string'],'default':null}",
                 "{'name':'later','type':['null','double','string'],'default':'5'}",
-                "{'name':'tax','type':" + TYPES.get("money") + ",'default':'\\u00ff'}",
+                "{'name':'tax','type':" + typeOf("money") + ",'default':'\\u00ff'}",
                 "{'name':'at','type':{'type':'long','logicalType':'timestamp-millis'},'default':0}",
                 "{'name':'size','default':{'w':[1]},'type':"
                         + record(
@@ -148,7 +148,7 @@ class AvroValuesTest {
                                 "{'name':'h','type':'float','default':'NaN'}")
                         + "}",
                 field("coupon", "['null','string']"),
-                "{'name':'total','type':" + TYPES.get("money") + ",'default':''}"));
+                "{'name':'total','type':" + typeOf("money") + ",'default':''}"));
 
         assertThat(roundTrip(compiled, "{'total':1,'coupon':null}"))
                 .isEqualTo("{'note':null,'later':'5','tax':-0.01,'at':'1970-01-01T00:00:00Z',"
@@ -163,7 +163,7 @@ class AvroValuesTest {
         Compiled compiled = contract(order(
                 field(
                         "items",
-                        "{'type':'array','items':['null'," + record("Item", field("price", TYPES.get("money"))) + "]}"),
+                        "{'type':'array','items':['null'," + record("Item", field("price", typeOf("money"))) + "]}"),
                 field("pins", "{'type':'map','values':'int'}")));
 
         assertThat(roundTrip(compiled, "{'items':[null,{'price':'hunter2'}],'pins':{'alice':'hunter2'},'extra':1}"))

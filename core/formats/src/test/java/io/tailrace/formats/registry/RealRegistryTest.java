@@ -97,7 +97,7 @@ class RealRegistryTest {
         int id = register(
                 "foreign",
                 FILES.getOrDefault("common/money.avsc", ""),
-                Map.of("name", "shop.Currency", "subject", "foreign-currency", "version", 1));
+                Map.<String, Object>of("name", "shop.Currency", "subject", "foreign-currency", "version", 1));
         register("foreign", Clients.avsc("later", "int"));
         Contract money = contract("common/money.avsc", FILES);
         String payload = "{\"cents\":1,\"currency\":{\"code\":\"EUR\"}}";
@@ -169,7 +169,7 @@ class RealRegistryTest {
     }
 
     private int register(String subject, String schema, Object... references) throws Exception {
-        String body = JSON.writeValueAsString(Map.of("schema", schema, "references", List.of(references)));
+        String body = JSON.writeValueAsString(Map.<String, Object>of("schema", schema, "references", List.of(references)));
         return JSON.readTree(server.call("POST", "/subjects/" + subject + "/versions", body))
                 .path("id")
                 .intValue();
