@@ -44,8 +44,10 @@ final class RegistryApi {
     record Draft(String type, String text, List<Reference> references) {
 
         private String toJson() {
-            ObjectNode json =
-                    JsonNodeFactory.instance.objectNode().put("schemaType", type).put("schema", text);
+            ObjectNode json = JsonNodeFactory.instance
+                    .objectNode()
+                    .put("schemaType", type)
+                    .put("schema", text);
             ArrayNode list = json.putArray("references");
             for (Reference each : references) {
                 list.addObject()
@@ -97,7 +99,8 @@ final class RegistryApi {
             return Optional.empty();
         }
         Map<String, String> texts = new HashMap<>();
-        RegisteredSchema schema = new RegisteredSchema(answer.json().path("schemaType").asText("AVRO"), text(answer), texts);
+        RegisteredSchema schema =
+                new RegisteredSchema(answer.json().path("schemaType").asText("AVRO"), text(answer), texts);
         Queue<Reference> open = new ArrayDeque<>(references(answer));
         while (!open.isEmpty() && !schema.isTooLarge()) {
             Reference next = open.remove();
@@ -120,7 +123,7 @@ final class RegistryApi {
         if (answer.errorCode() == READ_ONLY) {
             throw http.unavailable("is read-only for the subject " + subject + "; publish to the primary registry");
         }
-        if (answer.errorCode() != 0 && (answer.status() == INCOMPATIBLE || answer.status() == INVALID)) {
+        if (answer.status() == INCOMPATIBLE || answer.status() == INVALID) {
             throw new InvalidContractException(refusal(subject, draft, answer));
         }
         return answer.require("/id", JsonNode::isInt).intValue();
@@ -134,7 +137,7 @@ final class RegistryApi {
     }
 
     private static String refusal(String subject, Draft draft, Answer answer) {
-        String message = answer.json().path("message").asText().replaceAll("[\\p{C}\\p{Z}]+", " ");
+        String message = answer.json().path("message").asText("no reason given").replaceAll("[\\p{C}\\p{Z}]+", " ");
         String reason = message.substring(0, Math.min(message.length(), MAX_MESSAGE_LENGTH));
         if (answer.status() == INVALID) {
             return "the registry refuses the schema for the subject %s as invalid (%s)".formatted(subject, reason);
