@@ -69,7 +69,7 @@ class ContractPipelineTest {
                     .untilAsserted(() -> assertThat(shop.parts.health(PipelineStage.ROUTER).detail())
                             .contains("tailrace contracts publish"));
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(shop.parts.runFailing("status"))
+                    .untilAsserted(() -> assertThat(shop.parts.run("status"))
                             .contains("wait for a schema in the subject " + shop.sales + "-OrderPlaced"));
 
             int first = publish(shop);
