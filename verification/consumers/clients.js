@@ -91,6 +91,20 @@ export function kcat(topic, group, ...settings) {
   return new Consumer('kcat', ['-b', broker, ...options, '-u', '-Z', '-f', 'event %s\\n', '-G', group, topic])
 }
 
+/** Returns the bytes of a topic's first committed value. */
+export async function firstValue(topic) {
+  const consumer = kafka.consumer({ groupId: `first-of-${topic}`, maxWaitTimeInMs: 200 })
+  let value
+  try {
+    await consumer.subscribe({ topic, fromBeginning: true })
+    await consumer.run({ eachMessage: async ({ message }) => (value ??= message.value) })
+    await until(() => value, () => `a record in ${topic}`)
+    return value
+  } finally {
+    await consumer.disconnect()
+  }
+}
+
 export const sql = (statement, ...values) => database.query(statement, values)
 
 /** Publishes an event for each number, with that number as its key and payload. */
