@@ -92,7 +92,13 @@ final class Tailrace extends Verb {
             new Task("Check and recover", List.of(VerifyVerb.class, ReconcileVerb.class, EngineVerbs.class)),
             new Task(
                     "Set up and run",
-                    List.of(ConfigVerbs.class, DbVerbs.class, RoutesVerbs.class, ContractsVerbs.class, RunVerb.class, ConsoleVerb.class)),
+                    List.of(
+                            ConfigVerbs.class,
+                            DbVerbs.class,
+                            RoutesVerbs.class,
+                            ContractsVerbs.class,
+                            RunVerb.class,
+                            ConsoleVerb.class)),
             TRYING,
             new Task("About this program", List.of(VersionVerb.class, CompletionVerb.class, HelpCommand.class)));
 

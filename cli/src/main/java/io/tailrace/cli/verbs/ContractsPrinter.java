@@ -46,8 +46,8 @@ record ContractsPrinter(ResultPrinter output) {
     void printValid(Contracts contracts) {
         List<Contract> all = contracts.all();
         if (output.isJson()) {
-            output.printJson(
-                    result(true, List.of(), all.stream().map(ContractsPrinter::row).toList()));
+            output.printJson(result(
+                    true, List.of(), all.stream().map(ContractsPrinter::row).toList()));
         } else {
             output.printTable(all, VALID);
             output.printSummary(Plural.of(all.size(), "valid contract") + ". Add --since 7d to check real events too.");
@@ -65,7 +65,8 @@ record ContractsPrinter(ResultPrinter output) {
             output.printTable(report.failures(), FAILURES);
         }
         if (report.checked() == 0) {
-            output.printSummary("Nothing was checked, because the raw topic has no event for these contracts since then.");
+            output.printSummary(
+                    "Nothing was checked, because the raw topic has no event for these contracts since then.");
         } else {
             output.printSummary("Checked %s, and found %,d with a violation. The oldest event in the window: %s."
                     .formatted(Plural.of(report.checked(), "event"), report.violating(), output.text(report.oldest())));
@@ -78,7 +79,8 @@ record ContractsPrinter(ResultPrinter output) {
                     .formatted(Plural.of(report.omitted(), "event")));
         }
         if (!report.isComplete()) {
-            output.printSummary("Kafka stopped answering before the topic's end: check the brokers and repeat the command.");
+            output.printSummary(
+                    "Kafka stopped answering before the topic's end: check the brokers and repeat the command.");
         }
     }
 
@@ -110,7 +112,10 @@ record ContractsPrinter(ResultPrinter output) {
     }
 
     private static OutputRow result(boolean hasPassed, List<String> problems, List<OutputRow> contracts) {
-        return new OutputRow().with("passed", hasPassed).with("problems", problems).with("contracts", contracts);
+        return new OutputRow()
+                .with("passed", hasPassed)
+                .with("problems", problems)
+                .with("contracts", contracts);
     }
 
     private static OutputRow row(Contract contract) {

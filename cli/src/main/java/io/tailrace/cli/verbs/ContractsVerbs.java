@@ -127,7 +127,8 @@ public final class ContractsVerbs extends Verb.Group {
             ContractsConfig contracts = ContractsConfig.of(loaded);
             ContractTrial trial = new ContractTrial(
                     selection,
-                    (name, version) -> destinations(routes, name, version).stream().anyMatch(contracts::encodes));
+                    (name, version) ->
+                            destinations(routes, name, version).stream().anyMatch(contracts::encodes));
             return new ContractScan(loaded, config.sourceFilter(loaded), line -> {
                         err().println(line);
                         err().flush();
@@ -174,8 +175,9 @@ public final class ContractsVerbs extends Verb.Group {
                             .map(name -> destinations(routes, name, contract.version()))
                             .orElse(List.of()));
             if (outcomes.isEmpty()) {
-                throw new StartRefused("no event with a contract is routed to %s; correct contracts.registry.topics or router.routes"
-                        .formatted(String.join(", ", contracts.encodedTopics())));
+                throw new StartRefused(
+                        "no event with a contract is routed to %s; correct contracts.registry.topics or router.routes"
+                                .formatted(String.join(", ", contracts.encodedTopics())));
             }
             if (output.isJson()) {
                 output.printList(outcomes, PublishVerb::toRow, TABLE, "");

@@ -18,7 +18,8 @@ class ApplicationConfigTest {
     @Test
     void theLocalRouterHasTheContractsOfTheApplicationsLastStart(@TempDir Path data) throws IOException {
         for (String file : List.of("sales.paid.v1.schema.json", "sales.placed.v1.schema.json")) {
-            Path config = ApplicationConfig.write(data, """
+            Path config = ApplicationConfig.write(
+                    data, """
                     {"namespace": "shop", "source": {"database": "app", "user": "app"},
                      "contracts": {"directory": "classpath:contracts"},
                      "x-contract-files": {"%s": "%s", "types/any.json": "%s"}}

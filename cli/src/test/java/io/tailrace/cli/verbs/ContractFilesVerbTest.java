@@ -69,7 +69,8 @@ class ContractFilesVerbTest {
         for (Path path : List.of(empty, contracts.resolve("card.json"), contracts.resolve("gone.a.v1.avsc"))) {
             CliResult result = tailrace("contracts", "check", path.toString(), "-o", "json");
             assertThat(result.exitCode()).as("%s", path).isEqualTo(ExitCodes.FAILED);
-            assertThat(new ObjectMapper().readTree(result.out()).get("problems")).hasSize(1);
+            assertThat(new ObjectMapper().readTree(result.out()).get("problems"))
+                    .hasSize(1);
         }
     }
 

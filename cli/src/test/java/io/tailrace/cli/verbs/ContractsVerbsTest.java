@@ -90,7 +90,9 @@ class ContractsVerbsTest {
         writeAvro("sales.paid.v2", "boolean");
         writeAvro("sales.paid.v10", "double");
         JsonNode second = json(ExitCodes.FAILED, tailrace("contracts", "publish", config, "-o", "json"));
-        assertThat(second.findValuesAsText("result")).as("%s", second).containsExactly("unchanged", "refused", "skipped");
+        assertThat(second.findValuesAsText("result"))
+                .as("%s", second)
+                .containsExactly("unchanged", "refused", "skipped");
         assertThat(second.get(0).get("id")).isEqualTo(first.get(0).get("id"));
 
         registry.beginOutage();
@@ -121,12 +123,14 @@ class ContractsVerbsTest {
     }
 
     private String config(Stack stack, String more) throws IOException {
-        return "--config=" + Files.writeString(directory.resolve("tailrace.yml"), """
+        return "--config="
+                + Files.writeString(directory.resolve("tailrace.yml"), """
                 namespace: %s
                 source: {database: shop, user: app}
                 kafka: {bootstrap-servers: "%s"}
                 %s
-                """.formatted(stack.namespace(), stack.bootstrapServers(), more));
+                """.formatted(
+                                stack.namespace(), stack.bootstrapServers(), more));
     }
 
     private static JsonNode json(int exitCode, CliResult result) throws IOException {

@@ -73,7 +73,9 @@ public final class TailraceTesting {
                 TailraceClient.builder().tables(tables).origin(builder.origin).build();
         this.queries = new Rows(tables);
         this.contracts = new ContractCheck(
-                Objects.requireNonNullElse(builder.contracts, ContractsConfig.of(config).contracts()), queries);
+                Objects.requireNonNullElse(
+                        builder.contracts, ContractsConfig.of(config).contracts()),
+                queries);
         this.subscriptions = new TestSubscriptions(handlers.events(), config.subscriptions());
         var runner = new TestRowRunner(connection, queries, handlers, tables, config.executor(), subscriptions, clock);
         this.executor = new TestExecutor(handlers, runner, transactions, session);

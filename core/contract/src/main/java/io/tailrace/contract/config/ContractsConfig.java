@@ -29,7 +29,12 @@ public final class ContractsConfig {
     private final List<String> topics;
     private final Subjects subjects;
 
-    ContractsConfig(String directory, Contracts contracts, Optional<RegistrySettings> registry, List<String> topics, Subjects subjects) {
+    ContractsConfig(
+            String directory,
+            Contracts contracts,
+            Optional<RegistrySettings> registry,
+            List<String> topics,
+            Subjects subjects) {
         this.directory = directory;
         this.contracts = contracts;
         this.registry = registry;

@@ -26,8 +26,12 @@ final class ContractsReader {
         if (!topics.isEmpty() && isEmpty(section, ConfigKeys.CONTRACTS_DIRECTORY)) {
             registry.report("topics", "needs contracts.directory, because events are encoded by their contracts");
         }
-        return section.build(() ->
-                new ContractsConfig(section.get(ConfigKeys.CONTRACTS_DIRECTORY), contracts.get(), settings, topics, registry.get(ConfigKeys.REGISTRY_SUBJECTS)));
+        return section.build(() -> new ContractsConfig(
+                section.get(ConfigKeys.CONTRACTS_DIRECTORY),
+                contracts.get(),
+                settings,
+                topics,
+                registry.get(ConfigKeys.REGISTRY_SUBJECTS)));
     }
 
     private static Value<Contracts> load(ConfigSection section, Surroundings surroundings) {
@@ -41,7 +45,8 @@ final class ContractsReader {
     }
 
     private static List<String> readTopics(ConfigSection registry) {
-        List<String> topics = Stream.of(registry.value(ConfigKeys.REGISTRY_TOPICS).orElse("").split(",", -1))
+        List<String> topics = Stream.of(
+                        registry.value(ConfigKeys.REGISTRY_TOPICS).orElse("").split(",", -1))
                 .map(String::strip)
                 .filter(topic -> !topic.isEmpty())
                 .toList();

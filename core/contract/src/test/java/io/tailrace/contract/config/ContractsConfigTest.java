@@ -135,9 +135,7 @@ class ContractsConfigTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock = """
+    @CsvSource(delimiter = '|', textBlock = """
             url           | https://me:hidden@registry.invalid   | contracts.registry.url: must not contain a user
             url           | https://registry.invalid?key=hidden  | contracts.registry.url: must be one address
             url           | registry.invalid:8081                | contracts.registry.url: must be one address

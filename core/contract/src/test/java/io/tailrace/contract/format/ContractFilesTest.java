@@ -36,7 +36,13 @@ class ContractFilesTest {
 
         for (Path location : List.of(directory, relative, directory.resolve("..data"))) {
             assertThat(ContractFiles.read(location.toString()))
-                    .isEqualTo(Map.of("a.b.v1.avsc", Bytes.utf8("a"), "a.c.v1.yaml", Bytes.utf8(""), "common/money.avsc", Bytes.utf8("m")));
+                    .isEqualTo(Map.of(
+                            "a.b.v1.avsc",
+                            Bytes.utf8("a"),
+                            "a.c.v1.yaml",
+                            Bytes.utf8(""),
+                            "common/money.avsc",
+                            Bytes.utf8("m")));
         }
     }
 
@@ -51,7 +57,9 @@ class ContractFilesTest {
                 out.write(Bytes.utf8(name.endsWith("/") ? "" : "shared").array());
             }
         }
-        URL[] path = {directory.resolve("my classes").toUri().toURL(), jar.toUri().toURL()};
+        URL[] path = {
+            directory.resolve("my classes").toUri().toURL(), jar.toUri().toURL()
+        };
         ClassLoader before = Thread.currentThread().getContextClassLoader();
         try (URLClassLoader loader = new URLClassLoader(path, null)) {
             Thread.currentThread().setContextClassLoader(loader);

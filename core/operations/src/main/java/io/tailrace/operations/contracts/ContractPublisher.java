@@ -52,7 +52,11 @@ public final class ContractPublisher {
                 List<String> lineage = List.of(subject, contract.name());
                 // A registry numbers versions as they arrive, so a later one must not overtake a refused one.
                 Outcome outcome = isDown || refused.contains(lineage)
-                        ? without(contract, subject, Result.SKIPPED, isDown ? "the registry is unavailable" : "a lower version was refused")
+                        ? without(
+                                contract,
+                                subject,
+                                Result.SKIPPED,
+                                isDown ? "the registry is unavailable" : "a lower version was refused")
                         : register(registry, subject, contract);
                 isDown |= outcome.result() == Result.FAILED;
                 if (outcome.result() == Result.REFUSED) {
@@ -69,7 +73,12 @@ public final class ContractPublisher {
             OptionalInt known = registry.find(subject, contract);
             return known.isPresent()
                     ? new Outcome(contract, subject, Result.UNCHANGED, known, "")
-                    : new Outcome(contract, subject, Result.REGISTERED, OptionalInt.of(registry.publish(subject, contract)), "");
+                    : new Outcome(
+                            contract,
+                            subject,
+                            Result.REGISTERED,
+                            OptionalInt.of(registry.publish(subject, contract)),
+                            "");
         } catch (InvalidContractException e) {
             return without(contract, subject, Result.REFUSED, String.join("; ", e.problems()));
         } catch (RegistryUnavailableException e) {

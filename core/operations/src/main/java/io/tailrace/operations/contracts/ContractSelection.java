@@ -51,11 +51,13 @@ public record ContractSelection(Contracts contracts, Set<String> wholeNames) {
         for (Path path : paths) {
             try {
                 boolean isDirectory = Files.isDirectory(path);
-                for (Contract contract : isDirectory ? ContractFiles.load(path.toString()).all() : List.of(file(path))) {
+                for (Contract contract :
+                        isDirectory ? ContractFiles.load(path.toString()).all() : List.of(file(path))) {
                     String key = contract.name() + ".v" + contract.version();
                     Contract other = byVersion.putIfAbsent(key, contract);
                     if (other != null && !other.fingerprint().equals(contract.fingerprint())) {
-                        problems.add("%s has a second, different contract for %s; check one at a time".formatted(path, key));
+                        problems.add(
+                                "%s has a second, different contract for %s; check one at a time".formatted(path, key));
                     }
                     if (isDirectory) {
                         wholeNames.add(contract.name());
@@ -90,7 +92,8 @@ public record ContractSelection(Contracts contracts, Set<String> wholeNames) {
 
     private static Optional<Map<String, Bytes>> siblings(Path file) {
         try {
-            return Optional.of(ContractFiles.read(String.valueOf(file.toAbsolutePath().getParent())));
+            return Optional.of(
+                    ContractFiles.read(String.valueOf(file.toAbsolutePath().getParent())));
         } catch (InvalidContractException unreadable) {
             return Optional.empty();
         }

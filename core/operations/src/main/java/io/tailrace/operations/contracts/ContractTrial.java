@@ -115,7 +115,12 @@ public final class ContractTrial {
                     .check(name, version, contentType, payload)
                     .ifPresent(checked -> count(uncovered, name, version, checked, id));
         } else if (isEncoded.test(name, version)) {
-            count(uncovered, name, version, Checked.violates(Violation.ROOT, "a contract, because its topic is encoded"), id);
+            count(
+                    uncovered,
+                    name,
+                    version,
+                    Checked.violates(Violation.ROOT, "a contract, because its topic is encoded"),
+                    id);
         }
     }
 
@@ -162,8 +167,8 @@ public final class ContractTrial {
         List<Tally> all = new ArrayList<>(tallies.values());
         all.add(uncovered);
         List<Tried> tried = new ArrayList<>();
-        tallies.forEach((contract, tally) -> tried.add(
-                new Tried(contract, tally.rows == 0 ? contract.version() : tally.rowVersion, tally.rows, tally.violating)));
+        tallies.forEach((contract, tally) -> tried.add(new Tried(
+                contract, tally.rows == 0 ? contract.version() : tally.rowVersion, tally.rows, tally.violating)));
         tried.sort(Comparator.comparing((Tried each) -> each.contract().name())
                 .thenComparingInt(each -> each.contract().version()));
         List<Failure> failures = new ArrayList<>();

@@ -100,7 +100,8 @@ class SettingsTest {
             assertThat(contracts.registry().orElseThrow().ssl()).containsOnlyKeys("truststore.location");
             var settings = new SpringSettings(context.getEnvironment());
             assertThat(ContractsConfig.of(settings.forTest()).contracts().all()).hasSize(1);
-            assertThat(ContractsConfig.of(settings.forClient()).contracts().all()).isEmpty();
+            assertThat(ContractsConfig.of(settings.forClient()).contracts().all())
+                    .isEmpty();
         });
     }
 
@@ -108,10 +109,11 @@ class SettingsTest {
     void inboundComesFromPropertiesAndVariables() throws IOException {
         application("""
                 tailrace.inbound.crm: {topics: [leads, "${shop.stage:test}.deals"], eventName: "crm.{eventType}"}
-                """).withPropertyValues(REQUIRED).run(context -> assertThat(
-                        InboundConfig.of(context.getBean(TailraceConfig.class)))
-                .map(each -> each.name() + " " + each.topics() + " " + each.eventName())
-                .containsExactly("crm [leads, test.deals] crm.{eventType}"));
+                """)
+                .withPropertyValues(REQUIRED)
+                .run(context -> assertThat(InboundConfig.of(context.getBean(TailraceConfig.class)))
+                        .map(each -> each.name() + " " + each.topics() + " " + each.eventName())
+                        .containsExactly("crm [leads, test.deals] crm.{eventType}"));
         withVariables(Map.of("TAILRACE_INBOUND_OLD_ERP_TOPICS", "a,b", "TAILRACE_INBOUND_OLD_ERP_TRUST_ROLES", "on"))
                 .withPropertyValues(REQUIRED)
                 .run(context -> assertThat(InboundConfig.of(context.getBean(TailraceConfig.class)))

@@ -116,7 +116,9 @@ final class LocalSettings {
     private static Map<String, String> readContracts(String location) {
         Map<String, String> texts = new LinkedHashMap<>();
         try {
-            ContractFiles.read(location).forEach((path, content) -> texts.put(path, Base64.getEncoder().encodeToString(content.array())));
+            ContractFiles.read(location)
+                    .forEach((path, content) ->
+                            texts.put(path, Base64.getEncoder().encodeToString(content.array())));
         } catch (InvalidContractException e) {
             throw new StartRefused(e.problems());
         }
