@@ -638,7 +638,8 @@ public final class ConfigKeys {
             "contracts.registry.ssl.*",
             ValueType.TEXT,
             "A private authority or a client certificate for the registry, in Kafka's `ssl.` properties without that"
-                    + " prefix, such as `truststore.location`. The values are never printed.");
+                    + " prefix, such as `truststore.location` and `keystore.location`. They may be PEM, PKCS12 or JKS"
+                    + " files. The values are never printed.");
 
     static final ConfigKey<String> REDACT_EVENTS = key(
             "redact.events.*",
