@@ -144,7 +144,8 @@ final class RandomAvro {
             case 2 -> plain(Schema.Type.INT, () -> random.nextInt() >> random.nextInt(Integer.SIZE));
             case 3 -> plain(Schema.Type.LONG, () -> random.nextLong() >> random.nextInt(Long.SIZE));
             case 4 -> plain(Schema.Type.FLOAT, () -> Math.scalb(random.nextFloat() + 1, random.nextInt(270) - 145));
-            case 5 -> plain(Schema.Type.DOUBLE, () -> -Math.scalb(random.nextDouble() + 1, random.nextInt(2_090) - 1_070));
+            case 5 ->
+                plain(Schema.Type.DOUBLE, () -> -Math.scalb(random.nextDouble() + 1, random.nextInt(2_090) - 1_070));
             case 6 -> plain(Schema.Type.STRING, this::text);
             case 7 -> plain(Schema.Type.BYTES, () -> ByteBuffer.wrap(bytes(random.nextInt(80))));
             case 8 -> {
@@ -164,7 +165,8 @@ final class RandomAvro {
             case 11 -> logical(new Conversions.BigDecimalConversion(), () -> decimal(precision, scale));
             case 12 ->
                 logical(
-                        LogicalTypes.uuid().addToSchema(random.nextBoolean() ? fixed(16) : Schema.create(Schema.Type.STRING)),
+                        LogicalTypes.uuid()
+                                .addToSchema(random.nextBoolean() ? fixed(16) : Schema.create(Schema.Type.STRING)),
                         new Conversions.UUIDConversion(),
                         () -> new UUID(random.nextLong(), random.nextLong()));
             case 13 ->

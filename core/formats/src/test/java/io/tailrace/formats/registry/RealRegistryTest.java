@@ -169,7 +169,8 @@ class RealRegistryTest {
     }
 
     private int register(String subject, String schema, Object... references) throws Exception {
-        String body = JSON.writeValueAsString(Map.<String, Object>of("schema", schema, "references", List.of(references)));
+        String body =
+                JSON.writeValueAsString(Map.<String, Object>of("schema", schema, "references", List.of(references)));
         return JSON.readTree(server.call("POST", "/subjects/" + subject + "/versions", body))
                 .path("id")
                 .intValue();
