@@ -158,8 +158,10 @@ public final class CommandExecutor implements Part {
                 .map(ChannelWorkers::health)
                 .filter(health -> !health.isReady())
                 .findFirst()
-                // A topic that waits leaves the executor ready, so that handlers run on and a rolling update can finish.
-                .orElseGet(() -> new Health(State.READY, receiver.map(Receiver::detail).orElse("")));
+                // A topic that waits leaves the executor ready, so that handlers run on and a rolling update can
+                // finish.
+                .orElseGet(() ->
+                        new Health(State.READY, receiver.map(Receiver::detail).orElse("")));
     }
 
     @Override

@@ -28,8 +28,10 @@ public record ReceivedRow(
         Origin origin) {
 
     /** Returns the row that stands for an unreadable record. It has nothing of the record, whose secrets are unknown. */
-    public static ReceivedRow unreadable(UUID id, String inbound, String topic, int partition, long offset, String cause) {
-        Received mark = new Received(id, inbound, topic, partition, offset, topic, "", Optional.empty(), Optional.of(cause));
+    public static ReceivedRow unreadable(
+            UUID id, String inbound, String topic, int partition, long offset, String cause) {
+        Received mark =
+                new Received(id, inbound, topic, partition, offset, topic, "", Optional.empty(), Optional.of(cause));
         return new ReceivedRow(mark, Received.UNREADABLE_NAME, null, null, null, false, null, Map.of(), Origin.NONE);
     }
 

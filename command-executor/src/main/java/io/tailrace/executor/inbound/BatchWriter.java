@@ -50,8 +50,8 @@ final class BatchWriter {
         }
     }
 
-    private Optional<List<ReceivedRow>> transact(Collection<Position> advanced, List<ReceivedRow> rows, boolean hasCulprit)
-            throws SQLException {
+    private Optional<List<ReceivedRow>> transact(
+            Collection<Position> advanced, List<ReceivedRow> rows, boolean hasCulprit) throws SQLException {
         connection.setAutoCommit(false);
         try {
             if (!table.advance(advanced)) {

@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param attributes the headers that are text, under the names of the binary mode
  */
-record Envelope(Form form, Map<String, String> attributes, @Nullable Bytes key, @Nullable Bytes value) {
+record Envelope(
+        Form form,
+        Map<String, String> attributes,
+        @Nullable Bytes key,
+        @Nullable Bytes value) {
 
     /** The header in which Debezium's outbox router writes an event's id. */
     static final String DEBEZIUM_ID = "id";
@@ -40,7 +44,8 @@ record Envelope(Form form, Map<String, String> attributes, @Nullable Bytes key, 
         return switch (form) {
             case TAILRACE, BINARY, PLAIN -> new Envelope(form, attributes, key, value);
             case STRUCTURED -> structured(attributes, key, value);
-            case DEBEZIUM -> new Envelope(form, unquoted(attributes), key == null ? null : ConnectJson.scalar(key), value);
+            case DEBEZIUM ->
+                new Envelope(form, unquoted(attributes), key == null ? null : ConnectJson.scalar(key), value);
         };
     }
 
@@ -73,8 +78,11 @@ record Envelope(Form form, Map<String, String> attributes, @Nullable Bytes key, 
     }
 
     /** A value that is no text is dropped, unless the event would then lose its id, key or tenant. */
-    private static void put(Map<String, String> attributes, String name, @Nullable String text) throws UnreadableRecord {
-        HeaderName known = HeaderName.of(name).or(() -> HeaderName.of(name.toLowerCase(Locale.ROOT))).orElse(null);
+    private static void put(Map<String, String> attributes, String name, @Nullable String text)
+            throws UnreadableRecord {
+        HeaderName known = HeaderName.of(name)
+                .or(() -> HeaderName.of(name.toLowerCase(Locale.ROOT)))
+                .orElse(null);
         if (text != null) {
             attributes.put(known == null ? name : known.key(), text);
         } else if (known != null && !known.isDelivery() && known != HeaderName.TRACEPARENT) {
@@ -101,7 +109,8 @@ record Envelope(Form form, Map<String, String> attributes, @Nullable Bytes key, 
             throws UnreadableRecord {
         String format = String.valueOf(attributes.remove(HeaderName.CONTENT_TYPE.key()));
         if (!format.split(";", -1)[0].strip().equalsIgnoreCase(CLOUD_EVENTS_JSON)) {
-            throw new UnreadableRecord("of the structured formats of CloudEvents, only " + CLOUD_EVENTS_JSON + " is read");
+            throw new UnreadableRecord(
+                    "of the structured formats of CloudEvents, only " + CLOUD_EVENTS_JSON + " is read");
         }
         JsonSlice event = value == null ? null : JsonSlice.parse(value);
         if (event == null || !event.isObject()) {

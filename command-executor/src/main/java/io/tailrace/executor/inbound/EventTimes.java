@@ -22,7 +22,8 @@ final class EventTimes {
     /** Returns empty unless the text is a plausible time in RFC 3339. */
     static Optional<Instant> parse(String text) {
         try {
-            return plausible(isUtc(text) ? parseUtc(text) : OffsetDateTime.parse(text).toInstant());
+            return plausible(
+                    isUtc(text) ? parseUtc(text) : OffsetDateTime.parse(text).toInstant());
         } catch (DateTimeException invalid) {
             return Optional.empty();
         }

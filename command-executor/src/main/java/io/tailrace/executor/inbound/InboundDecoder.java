@@ -79,7 +79,9 @@ public final class InboundDecoder {
 
     private boolean wouldLoop(Envelope envelope) {
         return ownSource.equals(envelope.get(HeaderName.CE_SOURCE))
-                || Received.read(envelope.get(HeaderName.CE_ID), envelope.attributes().get(Received.HEADER))
+                || Received.read(
+                                envelope.get(HeaderName.CE_ID),
+                                envelope.attributes().get(Received.HEADER))
                         .isPresent();
     }
 
@@ -100,9 +102,10 @@ public final class InboundDecoder {
         boolean isJson = payload != null
                 && (contentType == null || SecretPaths.isJson(contentType))
                 && JsonSlice.parse(payload) != null;
-        ReceivedRow row =
-                new ReceivedRow(mark, name.text(), version, keyOf(envelope), payload, isJson, contentType, custom, origin);
-        if (!custom.isEmpty() && !HeadersColumn.parse(row.customWithMark()).problems().isEmpty()) {
+        ReceivedRow row = new ReceivedRow(
+                mark, name.text(), version, keyOf(envelope), payload, isJson, contentType, custom, origin);
+        if (!custom.isEmpty()
+                && !HeadersColumn.parse(row.customWithMark()).problems().isEmpty()) {
             throw new UnreadableRecord("together with the mark of a received event, the " + HeaderRules.TOO_LARGE);
         }
         return row;
@@ -137,6 +140,7 @@ public final class InboundDecoder {
     }
 
     /** This also keeps a sender from choosing a name that has a meaning for Tailrace. */
+    @SuppressWarnings("NullAway") // It does not see a nullable type argument in another module.
     private RowName nameOf(Envelope envelope) throws UnreadableRecord {
         Optional<String> text = inbound.nameOf(envelope.attributes()::get);
         return text.flatMap(name -> RowName.event(name).name())
@@ -154,7 +158,8 @@ public final class InboundDecoder {
         }
         try {
             return name.version(OptionalInt.of(Integer.parseInt(text)))
-                    .orElseThrow(() -> new UnreadableRecord("ce_eventversion is below 1, or contradicts the event name"));
+                    .orElseThrow(
+                            () -> new UnreadableRecord("ce_eventversion is below 1, or contradicts the event name"));
         } catch (NumberFormatException e) {
             throw new UnreadableRecord("ce_eventversion is not a whole number");
         }

@@ -92,7 +92,8 @@ final class KafkaWatch implements AutoCloseable {
 
     /** Asks Kafka now, on the caller's thread. Empty if the topic does not exist. */
     Optional<Topic> describe(String topic) {
-        return Optional.ofNullable(AdminCalls.describeExisting(admin, List.of(topic)).get(topic))
+        return Optional.ofNullable(
+                        AdminCalls.describeExisting(admin, List.of(topic)).get(topic))
                 .map(Topic::of);
     }
 
@@ -131,8 +132,9 @@ final class KafkaWatch implements AutoCloseable {
         try {
             unstarted.removeIf(this::hasStarted);
             if (!unstarted.isEmpty()) {
-                return Optional.of("subscription %s has from: latest and has never run, so it would skip these events; start an executor with its handlers"
-                        .formatted(unstarted.get(0)));
+                return Optional.of(
+                        "subscription %s has from: latest and has never run, so it would skip these events; start an executor with its handlers"
+                                .formatted(unstarted.get(0)));
             }
             return RouterGroup.obstacleToReceiving(admin, config.namespace());
         } catch (KafkaException e) {
@@ -141,7 +143,8 @@ final class KafkaWatch implements AutoCloseable {
     }
 
     private boolean hasStarted(String subscription) {
-        String group = config.namespace().executorGroup(subscription, config.source().name());
+        String group =
+                config.namespace().executorGroup(subscription, config.source().name());
         return new GroupOffsetInitializer(admin, config, group)
                 .hasStarted(config.topicNames().redelivery(subscription));
     }

@@ -81,9 +81,11 @@ public final class Receiver implements AutoCloseable {
     /** @throws StartRefused if an inbound is encoded, and no registry is named */
     public static void requireRegistry(TailraceConfig config) {
         for (InboundConfig inbound : InboundConfig.of(config)) {
-            if (inbound.encoding() == InboundConfig.Encoding.REGISTRY && ContractsConfig.of(config).registry().isEmpty()) {
-                throw new StartRefused("inbound.%s.encoding is registry, but no registry is named; set contracts.registry.url"
-                        .formatted(inbound.name()));
+            if (inbound.encoding() == InboundConfig.Encoding.REGISTRY
+                    && ContractsConfig.of(config).registry().isEmpty()) {
+                throw new StartRefused(
+                        "inbound.%s.encoding is registry, but no registry is named; set contracts.registry.url"
+                                .formatted(inbound.name()));
             }
         }
     }
@@ -91,7 +93,8 @@ public final class Receiver implements AutoCloseable {
     private static EncodedValues encodedValues(TailraceConfig config, Clock clock) {
         Optional<RegistrySettings> settings = ContractsConfig.of(config).registry();
         if (settings.isPresent()) {
-            return Formats.require("contracts.registry").registry(settings.get(), new TopicSchemaStore(config), clock)::decode;
+            return Formats.require("contracts.registry").registry(settings.get(), new TopicSchemaStore(config), clock)
+                    ::decode;
         }
         // Stored as they are, such values could never be replayed as JSON.
         return (framed, isTrusted) -> {
@@ -138,7 +141,9 @@ public final class Receiver implements AutoCloseable {
                 .open();
         connection = opened;
         AdvisoryLocks.expireAfter(opened, InboundTable.IDLE_LIMIT);
-        return AdvisoryLocks.tryLock(opened, "tailrace receiver of " + config.source().tables().schema())
+        return AdvisoryLocks.tryLock(
+                        opened,
+                        "tailrace receiver of " + config.source().tables().schema())
                 ? new ReceiverSession(config, opened, inboundOfTopic, decoders, status)
                 : null;
     }
@@ -159,7 +164,10 @@ public final class Receiver implements AutoCloseable {
     }
 
     private void logUnexpected(Throwable bug) {
-        LOG.error("Unexpected error while receiving; will retry: source={}", config.source().name(), bug);
+        LOG.error(
+                "Unexpected error while receiving; will retry: source={}",
+                config.source().name(),
+                bug);
     }
 
     /** Releases the lock. */

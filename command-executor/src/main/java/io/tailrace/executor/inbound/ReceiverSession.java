@@ -106,13 +106,13 @@ final class ReceiverSession implements AutoCloseable {
             receive();
         } catch (OffsetOutOfRangeException outOfRange) {
             unassign(consumer.assigned());
-            gates.refuseOutOfRange(outOfRange.partitions().stream()
-                    .map(this::position)
-                    .toList());
+            gates.refuseOutOfRange(
+                    outOfRange.partitions().stream().map(this::position).toList());
         } catch (InterruptException stopping) {
             throw stopping;
         } catch (KafkaException e) {
-            Set<String> topics = e instanceof TopicAuthorizationException denied && !denied.unauthorizedTopics().isEmpty()
+            Set<String> topics = e instanceof TopicAuthorizationException denied
+                            && !denied.unauthorizedTopics().isEmpty()
                     ? denied.unauthorizedTopics()
                     : decoders.keySet();
             holdTopics(topics, KafkaErrors.describe(e, config.kafka(), "Read"));
@@ -150,7 +150,10 @@ final class ReceiverSession implements AutoCloseable {
 
     private boolean wasMoved(Position earlier) {
         Position now = positions.get(TopicGates.partitionOf(earlier));
-        return now == null || now.turn() != earlier.turn() || now.nextOffset() != earlier.nextOffset() || !now.topicId().equals(earlier.topicId());
+        return now == null
+                || now.turn() != earlier.turn()
+                || now.nextOffset() != earlier.nextOffset()
+                || !now.topicId().equals(earlier.topicId());
     }
 
     private void receive() throws SQLException {
@@ -179,7 +182,8 @@ final class ReceiverSession implements AutoCloseable {
     }
 
     /** Adds the records' rows to the batch. Returns the position at which it had to stop; empty if it took all. */
-    private Optional<Position> decode(List<ConsumerRecord<byte[], byte[]>> records, TopicPartition partition, Batch batch) {
+    private Optional<Position> decode(
+            List<ConsumerRecord<byte[], byte[]>> records, TopicPartition partition, Batch batch) {
         Position stored = position(partition);
         InboundDecoder decoder = Objects.requireNonNull(decoders.get(partition.topic()));
         int done = 0;

@@ -152,7 +152,8 @@ final class TopicGates {
         } else if (!isOf(topic, positions)) {
             return Optional.of("the topic's id has changed, and is being checked");
         } else if (view.obstacle().isEmpty() && slotLags) {
-            return Optional.of("the engine is far behind in the WAL, so events stay in their topic; check that it runs");
+            return Optional.of(
+                    "the engine is far behind in the WAL, so events stay in their topic; check that it runs");
         }
         return view.obstacle();
     }
@@ -160,7 +161,8 @@ final class TopicGates {
     /** An added partition without a record has nothing to wait for. */
     private Optional<String> ownReason(Position position, View view) {
         if (position.isAdded() && view.ends().getOrDefault(partitionOf(position), 0L) > 0) {
-            return Optional.of("an added partition waits until the older ones are read, so that its keys stay in order");
+            return Optional.of(
+                    "an added partition waits until the older ones are read, so that its keys stay in order");
         }
         return Optional.ofNullable(holds.get(partitionOf(position))).map(Hold::reason);
     }
@@ -178,7 +180,9 @@ final class TopicGates {
     private List<Position> prepare(String name, List<Position> positions, View view) throws SQLException {
         Topic topic = view.topics().get(name);
         Hold failed = unprepared.get(name);
-        if (topic == null || refusalOf(positions).isPresent() || (failed != null && !failed.retry().isExpired())) {
+        if (topic == null
+                || refusalOf(positions).isPresent()
+                || (failed != null && !failed.retry().isExpired())) {
             return positions;
         }
         try {
@@ -245,7 +249,8 @@ final class TopicGates {
         return hasOpened;
     }
 
-    private static Map<TopicPartition, OffsetAndMetadata> offsetsOf(Set<TopicPartition> wanted, List<Position> positions) {
+    private static Map<TopicPartition, OffsetAndMetadata> offsetsOf(
+            Set<TopicPartition> wanted, List<Position> positions) {
         return positions.stream()
                 .filter(position -> wanted.contains(partitionOf(position)))
                 .collect(Collectors.toMap(

@@ -6,17 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.Sha256;
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.InboundConfig.Encoding;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Decoded;
 import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.executor.claim.ReceivedRow;
-import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.ExecutorChecks;
+import io.tailrace.executor.claim.ReceivedRow;
 import io.tailrace.executor.handler.Handlers;
 import java.time.Clock;
 import java.time.Instant;
@@ -54,7 +54,17 @@ class InboundDecoderTest {
     /** @param headers each as {@code name=value} */
     static ConsumerRecord<byte[], byte[]> record(byte @Nullable [] key, byte @Nullable [] value, String... headers) {
         ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>(
-                "orders", 3, 17, 1000, TimestampType.CREATE_TIME, 0, 0, key, value, new RecordHeaders(), Optional.empty());
+                "orders",
+                3,
+                17,
+                1000,
+                TimestampType.CREATE_TIME,
+                0,
+                0,
+                key,
+                value,
+                new RecordHeaders(),
+                Optional.empty());
         return with(record, headers);
     }
 
@@ -67,12 +77,19 @@ class InboundDecoderTest {
 
     private static ConsumerRecord<byte[], byte[]> binary(byte @Nullable [] value, String... more) {
         return with(
-                record(utf8("k"), value, "ce_specversion=1.0", "ce_id=" + ID, "ce_source=/shop", "ce_type=sales.placed"),
+                record(
+                        utf8("k"),
+                        value,
+                        "ce_specversion=1.0",
+                        "ce_id=" + ID,
+                        "ce_source=/shop",
+                        "ce_type=sales.placed"),
                 more);
     }
 
     private static ConsumerRecord<byte[], byte[]> structured(String members) {
-        String event = "{\"specversion\":\"1.0\", \"id\":\"A-1\", \"source\":\"/shop\", \"type\":\"sales.placed\"" + members + " }";
+        String event = "{\"specversion\":\"1.0\", \"id\":\"A-1\", \"source\":\"/shop\", \"type\":\"sales.placed\""
+                + members + " }";
         return record(utf8("k"), utf8(event), "content-type=Application/CloudEvents+JSON; charset=UTF-8");
     }
 
@@ -121,8 +138,10 @@ class InboundDecoderTest {
     void takesTheRecordsKeyUnlessTailraceSentAnEventWithoutOne() throws Exception {
         assertThat(row(binary(null)).key()).isEqualTo("k");
         assertThat(row(binary(null, "tailrace-seq=1:5")).key()).isNull();
-        assertThat(row(binary(null, "ce_partitionkey=" + "😀".repeat(512))).key()).hasSize(1024);
-        assertThat(row(binary(null, "ce_partitionkey=" + "x".repeat(513))).key()).isEqualTo(Sha256.hex("x".repeat(513)));
+        assertThat(row(binary(null, "ce_partitionkey=" + "😀".repeat(512))).key())
+                .hasSize(1024);
+        assertThat(row(binary(null, "ce_partitionkey=" + "x".repeat(513))).key())
+                .isEqualTo(Sha256.hex("x".repeat(513)));
         assertThat(row(record(new byte[] {0, 0, 0, 1}, null, "ce_type=a.b")).key())
                 .isEqualTo(Sha256.hex("\0\0\0\1"));
     }
@@ -143,8 +162,9 @@ class InboundDecoderTest {
 
     @Test
     void readsAStructuredEventWithoutChangingItsData() throws Exception {
-        ReceivedRow row = row(structured(", \"data\" : " + EXACT + " ,\"subject\":\"s\",\"eventversion\":3,\"tenantid\":null,"
-                + "\"traceparent\":\"" + TRACE + "\",\"time\":\"yesterday\",\"partitionkey\":\"p\""));
+        ReceivedRow row =
+                row(structured(", \"data\" : " + EXACT + " ,\"subject\":\"s\",\"eventversion\":3,\"tenantid\":null,"
+                        + "\"traceparent\":\"" + TRACE + "\",\"time\":\"yesterday\",\"partitionkey\":\"p\""));
 
         assertThat(row.payload()).isEqualTo(Bytes.utf8(EXACT));
         assertThat(row.isJson()).isTrue();
@@ -169,7 +189,8 @@ class InboundDecoderTest {
 
     @Test
     void leavesTheStructuredPayloadOfATailraceEventAlone() throws Exception {
-        ReceivedRow row = row(binary(utf8("{\"id\":\"x\"}"), "tailrace-seq=1:5", "content-type=application/cloudevents+json"));
+        ReceivedRow row =
+                row(binary(utf8("{\"id\":\"x\"}"), "tailrace-seq=1:5", "content-type=application/cloudevents+json"));
         assertThat(row.id()).hasToString(ID);
         assertThat(row.payload()).isEqualTo(Bytes.utf8("{\"id\":\"x\"}"));
     }
@@ -209,9 +230,11 @@ class InboundDecoderTest {
     void ignoresOwnAndReceivedEventsButNotCopiedHeaders() throws Exception {
         String mark = Received.HEADER + "=" + row(binary(null)).mark().text();
 
-        assertThat(decoder.decode(binary(null, "ce_source=billing/billing"), "id")).isEmpty();
+        assertThat(decoder.decode(binary(null, "ce_source=billing/billing"), "id"))
+                .isEmpty();
         assertThat(decoder.decode(binary(null, mark), "id")).isEmpty();
-        assertThat(row(binary(null, mark, "ce_id=" + UUID.randomUUID())).custom()).isEmpty();
+        assertThat(row(binary(null, mark, "ce_id=" + UUID.randomUUID())).custom())
+                .isEmpty();
     }
 
     @Test
@@ -238,7 +261,9 @@ class InboundDecoderTest {
                 Map.entry("not a JSON object", structured("secret")),
                 Map.entry("not Base64", structured(",\"data_base64\":\"secret!\"")),
                 Map.entry("both data", structured(",\"data_base64\":\"\",\"data\":1")),
-                Map.entry("only application/cloudevents+json", binary(null, "content-type=application/cloudevents-batch+json")),
+                Map.entry(
+                        "only application/cloudevents+json",
+                        binary(null, "content-type=application/cloudevents-batch+json")),
                 Map.entry("no frame", binary(utf8("secret"), "tailrace-encoded=application/json")));
         for (var each : records.entrySet()) {
             ReceivedRow row = row(each.getValue());
@@ -255,7 +280,8 @@ class InboundDecoderTest {
                 "source", Map.of("database", "billing", "user", "billing"),
                 "kafka", Map.of("bootstrap-servers", "localhost:9092"),
                 "inbound", Map.of("shop", Map.of("topics", "orders", "encoding", "registry"))));
-        assertThatThrownBy(() -> ExecutorChecks.of(config, Handlers.none(), Clock.systemUTC()).forEach(Runnable::run))
+        assertThatThrownBy(() -> ExecutorChecks.of(config, Handlers.none(), Clock.systemUTC())
+                        .forEach(Runnable::run))
                 .hasMessageContaining("set contracts.registry.url");
     }
 
@@ -268,7 +294,8 @@ class InboundDecoderTest {
         assertThatThrownBy(() -> row(binary(utf8("down"), label))).isInstanceOf(RegistryUnavailableException.class);
 
         InboundDecoder encoded = decoder("sales.placed", false, Encoding.REGISTRY);
-        ReceivedRow foreign = encoded.decode(binary(new byte[1], "content-type=application/avro"), "id").orElseThrow();
+        ReceivedRow foreign = encoded.decode(binary(new byte[1], "content-type=application/avro"), "id")
+                .orElseThrow();
         assertThat(foreign.payload()).isEqualTo(Bytes.utf8("{\"trusted\":false}"));
         assertThat(foreign.isJson()).isTrue();
         assertThat(encoded.decode(binary(null), "id").orElseThrow().payload()).isNull();

@@ -17,7 +17,8 @@ class InboundMetricsTest {
     @Test
     void theReferenceListsEveryMetric() throws Exception {
         MetricsReference.assertListed("Receiver", registry);
-        ReleasedSurface.of("metrics", "tailrace_inbound_[a-z_]+").assertCompatible(MetricsReference.withLabels(registry));
+        ReleasedSurface.of("metrics", "tailrace_inbound_[a-z_]+")
+                .assertCompatible(MetricsReference.withLabels(registry));
     }
 
     @Test

@@ -28,12 +28,45 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 class InboundPropertiesTest {
 
     private static final List<String> SCALARS = List.of(
-            "null", "true", "0", "-1.50e+3", "\"\"", "\"é😀 ,}\"", "\"\\\"\\u0000\"", "\"\\ud800\"", "\"a.b\"", "\"{}\"");
+            "null",
+            "true",
+            "0",
+            "-1.50e+3",
+            "\"\"",
+            "\"é😀 ,}\"",
+            "\"\\\"\\u0000\"",
+            "\"\\ud800\"",
+            "\"a.b\"",
+            "\"{}\"");
     private static final List<String> MEMBERS = List.of(
-            "id", "type", "source", "data", "data_base64", "datacontenttype", "schema", "payload", "tenantid", "time", "é");
+            "id",
+            "type",
+            "source",
+            "data",
+            "data_base64",
+            "datacontenttype",
+            "schema",
+            "payload",
+            "tenantid",
+            "time",
+            "é");
     private static final List<String> HEADERS = List.of(
-            "ce_specversion", "ce_id", "ce_source", "ce_time", "ce_partitionkey", "ce_userid", "ce_userroles",
-            "ce_correlationid", "ce_eventversion", "content-type", "traceparent", "tailrace-seq", "id", Received.HEADER, "", "x");
+            "ce_specversion",
+            "ce_id",
+            "ce_source",
+            "ce_time",
+            "ce_partitionkey",
+            "ce_userid",
+            "ce_userroles",
+            "ce_correlationid",
+            "ce_eventversion",
+            "content-type",
+            "traceparent",
+            "tailrace-seq",
+            "id",
+            Received.HEADER,
+            "",
+            "x");
 
     @Property(tries = 500)
     void membersAreTheBytesThatWereWritten(@ForAll long seed) {
@@ -65,7 +98,9 @@ class InboundPropertiesTest {
         ReceivedRow row = decoded.orElseThrow();
         HeadersColumn stored = HeadersColumn.parse(row.customWithMark());
         assertThat(stored.problems()).isEmpty();
-        assertThat(Received.read(row.id().toString(), stored.toHeaders().text(Received.HEADER).orElse(null)))
+        assertThat(Received.read(
+                        row.id().toString(),
+                        stored.toHeaders().text(Received.HEADER).orElse(null)))
                 .contains(row.mark());
         assertThat(row.key() + row.contentType() + row.origin()).doesNotContain("\0");
         if (row.isJson()) {
@@ -78,7 +113,8 @@ class InboundPropertiesTest {
     @Property(tries = 2000)
     void timesAreThoseOfTheJdk(@ForAll long seed) {
         Random random = new Random(seed);
-        String whole = Instant.ofEpochSecond(random.nextLong(1L << 33), random.nextInt(1_000_000_000)).toString();
+        String whole = Instant.ofEpochSecond(random.nextLong(1L << 33), random.nextInt(1_000_000_000))
+                .toString();
         StringBuilder text = new StringBuilder(whole).delete(random.nextInt(17, whole.length()), whole.length() - 1);
         if (random.nextBoolean()) {
             text.setCharAt(random.nextInt(text.length()), "0369-:.TZ ".charAt(random.nextInt(10)));
@@ -94,7 +130,8 @@ class InboundPropertiesTest {
     }
 
     private static byte[] bytes(Random random) {
-        byte[] bytes = (random.nextBoolean() ? object(random, 2, new LinkedHashMap<>()) : value(random, 1)).getBytes(UTF_8);
+        byte[] bytes =
+                (random.nextBoolean() ? object(random, 2, new LinkedHashMap<>()) : value(random, 1)).getBytes(UTF_8);
         while (random.nextInt(3) == 0) {
             bytes[random.nextInt(bytes.length)] = (byte) random.nextInt(256);
         }
@@ -107,7 +144,8 @@ class InboundPropertiesTest {
             String name = pick(MEMBERS, random);
             String value = value(random, depth - 1);
             members.put(name, value);
-            json.add(blanks(random) + '"' + name + '"' + blanks(random) + ':' + blanks(random) + value + blanks(random));
+            json.add(
+                    blanks(random) + '"' + name + '"' + blanks(random) + ':' + blanks(random) + value + blanks(random));
         }
         return json.toString();
     }

@@ -53,9 +53,23 @@ final class ReceiverFixture implements AutoCloseable {
         tree.put("namespace", stack.namespace());
         tree.put(
                 "source",
-                Map.of("host", "127.0.0.1", "port", stack.postgres().port(), "database", stack.database(), "user", "postgres"));
+                Map.of(
+                        "host",
+                        "127.0.0.1",
+                        "port",
+                        stack.postgres().port(),
+                        "database",
+                        stack.database(),
+                        "user",
+                        "postgres"));
         tree.put("kafka", Map.of("bootstrap-servers", stack.bootstrapServers()));
-        tree.put("inbound", Map.of("shop", Map.of("topics", List.of(topics).stream().map(this::topic).toList())));
+        tree.put(
+                "inbound",
+                Map.of(
+                        "shop",
+                        Map.of(
+                                "topics",
+                                List.of(topics).stream().map(this::topic).toList())));
         this.config = ConfigReader.readOrThrow(tree);
         this.observer = closeLater(stack.connect());
         Schema.migrate(observer, TableNames.DEFAULT, Scope.ALL, Ownership.of(config.namespace(), stack.database()));
@@ -115,8 +129,12 @@ final class ReceiverFixture implements AutoCloseable {
     /** @param more further headers, each as {@code name=value} */
     ProducerRecord<byte[], byte[]> event(String topic, int partition, int number, String... more) {
         ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(
-                topic(topic), partition, "key".getBytes(UTF_8), Integer.toString(number).getBytes(UTF_8));
-        List<String> common = List.of("ce_specversion=1.0", "ce_source=/shop", "ce_type=sales.placed", "ce_id=" + number);
+                topic(topic),
+                partition,
+                "key".getBytes(UTF_8),
+                Integer.toString(number).getBytes(UTF_8));
+        List<String> common =
+                List.of("ce_specversion=1.0", "ce_source=/shop", "ce_type=sales.placed", "ce_id=" + number);
         for (List<String> headers : List.of(common, List.of(more))) {
             headers.forEach(each -> record.headers().add(each.split("=", 2)[0], each.split("=", 2)[1].getBytes(UTF_8)));
         }

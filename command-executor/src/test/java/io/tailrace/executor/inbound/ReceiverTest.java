@@ -32,7 +32,8 @@ import org.junit.jupiter.api.Test;
 class ReceiverTest {
 
     private static final String OFFSETS = "SELECT next_offset FROM tailrace.inbound_position ORDER BY topic, partition";
-    private static final String UNREADABLE = "SELECT headers FROM tailrace.outbox WHERE event_name = 'tailrace.unreadable'";
+    private static final String UNREADABLE =
+            "SELECT headers FROM tailrace.outbox WHERE event_name = 'tailrace.unreadable'";
 
     private static final String SEEK_BACK = "UPDATE tailrace.inbound_position"
             + " SET next_offset = next_offset / 2, leader_epoch = NULL, turn = turn + 1 RETURNING turn";
@@ -67,8 +68,10 @@ class ReceiverTest {
             billing.awaitStored(1, 2, 3, 4);
             // The position is past both markers.
             billing.awaitQuery(OFFSETS, "11");
-            assertThat(billing.query("SELECT leader_epoch FROM tailrace.inbound_position")).containsExactly("0");
-            assertThat(billing.query("SELECT count(DISTINCT id) FROM tailrace.outbox")).containsExactly("6");
+            assertThat(billing.query("SELECT leader_epoch FROM tailrace.inbound_position"))
+                    .containsExactly("0");
+            assertThat(billing.query("SELECT count(DISTINCT id) FROM tailrace.outbox"))
+                    .containsExactly("6");
             assertThat(billing.query(UNREADABLE)).hasSize(2).anyMatch(mark -> mark.contains("23514"));
             billing.awaitCount("repeated", 1);
             billing.awaitCount("ignored", 1);
@@ -140,7 +143,8 @@ class ReceiverTest {
     @Test
     @Tag("ci")
     void waitsForTableTopicSubscriptionAndRouters(Stack stack) throws Exception {
-        Map<String, ?> late = Map.of("subscriptions", Map.of("crm", Map.of("events", List.of("sales.*"), "from", "latest")));
+        Map<String, ?> late =
+                Map.of("subscriptions", Map.of("crm", Map.of("events", List.of("sales.*"), "from", "latest")));
         try (ReceiverFixture billing = new ReceiverFixture(stack, late, "orders");
                 Admin admin = stack.admin()) {
             stack.createTopic("operations", 1);
@@ -159,13 +163,17 @@ class ReceiverTest {
             String redelivery = billing.config.topicNames().redelivery("crm");
             stack.createTopic(redelivery.substring(stack.namespace().length() + 1), 1);
             admin.alterConsumerGroupOffsets(
-                            billing.config.namespace().executorGroup("crm", billing.config.source().name()),
+                            billing.config
+                                    .namespace()
+                                    .executorGroup(
+                                            "crm", billing.config.source().name()),
                             Map.of(new TopicPartition(redelivery, 0), new OffsetAndMetadata(0)))
                     .all()
                     .get();
             billing.awaitWaiting(receiver, "is too old");
             billing.awaitStored();
-            assertThat(billing.meters.get("tailrace.inbound.lag").gauge().value()).isOne();
+            assertThat(billing.meters.get("tailrace.inbound.lag").gauge().value())
+                    .isOne();
 
             old.close();
             billing.joinAsRouter("orders", true);
@@ -184,11 +192,14 @@ class ReceiverTest {
             stack.createTopic("private", 1);
             billing.joinAsRouter("orders", true);
             billing.send("private", 0, 5);
-            ResourcePattern topic = new ResourcePattern(ResourceType.TOPIC, billing.topic("private"), PatternType.LITERAL);
+            ResourcePattern topic =
+                    new ResourcePattern(ResourceType.TOPIC, billing.topic("private"), PatternType.LITERAL);
             AclBinding describeOnly = new AclBinding(
                     topic, new AccessControlEntry("User:*", "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW));
             admin.createAcls(List.of(describeOnly)).all().get();
-            billing.await(() -> assertThat(admin.describeAcls(describeOnly.toFilter()).values().get()).hasSize(1));
+            billing.await(() -> assertThat(
+                            admin.describeAcls(describeOnly.toFilter()).values().get())
+                    .hasSize(1));
             try {
                 billing.registryIsDown = true;
                 billing.send("orders", 0, 1);
@@ -275,7 +286,8 @@ class ReceiverTest {
 
             billing.send("expiring", 0, -1);
             billing.send("expiring", 0, 2);
-            admin.deleteRecords(Map.of(new TopicPartition(billing.topic("expiring"), 0), RecordsToDelete.beforeOffset(1)))
+            admin.deleteRecords(
+                            Map.of(new TopicPartition(billing.topic("expiring"), 0), RecordsToDelete.beforeOffset(1)))
                     .all()
                     .get();
             admin.deleteTopics(List.of(billing.topic("recreated"))).all().get();
@@ -304,7 +316,9 @@ class ReceiverTest {
             billing.joinAsRouter("raw", true);
             Receiver first = billing.start();
             billing.awaitQuery(OFFSETS, "0");
-            admin.createPartitions(Map.of(billing.topic("orders"), NewPartitions.increaseTo(2))).all().get();
+            admin.createPartitions(Map.of(billing.topic("orders"), NewPartitions.increaseTo(2)))
+                    .all()
+                    .get();
             billing.awaitQuery(OFFSETS, "0", "0");
             first.close();
 

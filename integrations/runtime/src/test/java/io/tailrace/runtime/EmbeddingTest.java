@@ -33,6 +33,7 @@ import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -131,7 +132,7 @@ class EmbeddingTest {
     @Tag("ci")
     void postsAnotherServicesEventsToAWebhookWithoutAnyHandler(Stack stack, @TempDir Path state) throws Exception {
         List<String> posted = new CopyOnWriteArrayList<>();
-        HttpServer crm = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        HttpServer crm = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         crm.createContext("/", request -> {
             posted.add(request.getRequestHeaders().getFirst("ce-source") + " "
                     + new String(request.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
@@ -142,13 +143,19 @@ class EmbeddingTest {
         String orders = stack.namespace() + ".orders";
         Properties properties = properties(stack, state);
         properties.putAll(Map.of(
-                "inbound.shop.topics", orders,
-                "subscriptions.crm.events[0]", "sales.*",
-                "subscriptions.crm.webhook.url", "http://127.0.0.1:" + crm.getAddress().getPort(),
-                "subscriptions.crm.webhook.allow-private", "true"));
-        Tailrace.Builder builder = Tailrace.builder(properties).parts(PartType.values()).migrate();
+                "inbound.shop.topics",
+                orders,
+                "subscriptions.crm.events[0]",
+                "sales.*",
+                "subscriptions.crm.webhook.url",
+                "http://127.0.0.1:" + crm.getAddress().getPort(),
+                "subscriptions.crm.webhook.allow-private",
+                "true"));
+        Tailrace.Builder builder =
+                Tailrace.builder(properties).parts(PartType.values()).migrate();
         try (Tailrace tailrace = builder.start();
-                var shop = KafkaClients.producer(ClientSettings.producer(builder.config().kafka()))) {
+                var shop = KafkaClients.producer(
+                        ClientSettings.producer(builder.config().kafka()))) {
             await().atMost(Duration.ofMinutes(2))
                     .untilAsserted(() -> assertThat(tailrace.health().get("executor"))
                             .matches(Health::isReady)

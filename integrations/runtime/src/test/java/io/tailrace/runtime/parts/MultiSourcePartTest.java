@@ -95,7 +95,8 @@ class MultiSourcePartTest {
     void showsWhatAReadySourceReports() {
         Health combined = MultiSourcePart.combineHealth(
                 Map.of("shop", Health.ready(), "billing", new Health(State.READY, "inbound shop: topic orders waits")));
-        assertThat(combined).isEqualTo(new Health(State.READY, "source billing is ready inbound shop: topic orders waits"));
+        assertThat(combined)
+                .isEqualTo(new Health(State.READY, "source billing is ready inbound shop: topic orders waits"));
     }
 
     /** A replacement is created from the startup configuration. */

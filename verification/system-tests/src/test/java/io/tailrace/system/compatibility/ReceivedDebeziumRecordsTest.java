@@ -78,13 +78,16 @@ class ReceivedDebeziumRecordsTest {
             Map<String, String> key, Map<String, String> value, Map<String, String> header, boolean expands) {
         Map<String, String> converters = new HashMap<>();
         Map.of("key", key, "value", value, "header", header)
-                .forEach((use, options) -> options.forEach((name, text) -> converters.put(use + ".converter" + name, text)));
+                .forEach((use, options) ->
+                        options.forEach((name, text) -> converters.put(use + ".converter" + name, text)));
         return new MovedTable(
                 "shop.public.outbox",
                 "shop",
                 Map.of(
-                        "table.fields.additional.placement", "type:header:eventType,tenant:header:ce_tenantid",
-                        "table.expand.json.payload", Boolean.toString(expands)),
+                        "table.fields.additional.placement",
+                        "type:header:eventType,tenant:header:ce_tenantid",
+                        "table.expand.json.payload",
+                        Boolean.toString(expands)),
                 converters,
                 List.of(
                         new Column("id", "uuid", -1, "", false),
@@ -95,6 +98,7 @@ class ReceivedDebeziumRecordsTest {
                         new Column("payload", "json", -1, "", true)));
     }
 
+    @SuppressWarnings("NullAway") // It does not see a nullable type argument in another module.
     private ReceivedRow receive(MovedTable table, @Nullable String key, @Nullable String payload) throws Exception {
         EventRouterConverter.Converted sent = new EventRouterConverter("run", table)
                 .convert(Arrays.<@Nullable String>asList(ID, "order", key, "OrderPlaced", "acme", payload));
@@ -105,8 +109,8 @@ class ReceivedDebeziumRecordsTest {
         ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>("orders", 0, 0, recordKey, sent.value());
         sent.headers().entries().stream()
                 .filter(entry -> entry.key().startsWith(VerbatimHeaders.HEADER_PREFIX))
-                .forEach(entry ->
-                        record.headers().add(entry.key().substring(VerbatimHeaders.HEADER_PREFIX.length()), entry.array()));
+                .forEach(entry -> record.headers()
+                        .add(entry.key().substring(VerbatimHeaders.HEADER_PREFIX.length()), entry.array()));
         return decoder.decode(record, "topic-id").orElseThrow();
     }
 }
