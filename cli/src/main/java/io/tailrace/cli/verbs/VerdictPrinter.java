@@ -36,7 +36,12 @@ record VerdictPrinter(ResultPrinter output) {
         for (InboundTopic topic : verdict.inbound()) {
             output.printWrapped(
                     "  ",
-                    "Inbound %s, topic %s: %s. %s".formatted(topic.inbound(), topic.topic(), topic.condition().state(), InboundConcerns.lagText(topic)));
+                    "Inbound %s, topic %s: %s. %s"
+                            .formatted(
+                                    topic.inbound(),
+                                    topic.topic(),
+                                    topic.condition().state(),
+                                    InboundConcerns.lagText(topic)));
         }
     }
 
@@ -84,7 +89,9 @@ record VerdictPrinter(ResultPrinter output) {
                         verdict.flow().stages().stream()
                                 .map(VerdictPrinter::json)
                                 .toList())
-                .with("inbound", verdict.inbound().stream().map(VerdictPrinter::json).toList());
+                .with(
+                        "inbound",
+                        verdict.inbound().stream().map(VerdictPrinter::json).toList());
     }
 
     private static OutputRow json(InboundTopic topic) {

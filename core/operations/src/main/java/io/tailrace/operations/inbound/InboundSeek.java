@@ -43,7 +43,13 @@ public final class InboundSeek {
      * @param isLimited whether the target lay before what the inbox remembers
      */
     public record Move(
-            String topic, int partition, Optional<Long> from, long to, long skipped, long repeated, boolean isLimited) {}
+            String topic,
+            int partition,
+            Optional<Long> from,
+            long to,
+            long skipped,
+            long repeated,
+            boolean isLimited) {}
 
     /** @param remembered the offsets from which the inbox has a row for each handled event */
     private record Target(SenderTopic topic, Map<TopicPartition, Long> wanted, Map<TopicPartition, Long> remembered) {}
@@ -63,8 +69,8 @@ public final class InboundSeek {
         this.inbound = all.stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new OperationFailedException(
-                        "there is no inbound '%s'; the configuration of %s has %s"
+                .orElseThrow(() ->
+                        new OperationFailedException("there is no inbound '%s'; the configuration of %s has %s"
                                 .formatted(
                                         name,
                                         config.source().name(),
@@ -86,9 +92,9 @@ public final class InboundSeek {
                 throw new StartRefused("The schema has no table for received topics. First run: tailrace db migrate");
             }
             if (!dryRun) {
- positions.lock();
- }
- List<Move> moves = new ArrayList<>();
+                positions.lock();
+            }
+            List<Move> moves = new ArrayList<>();
             for (Target target : targets) {
                 moves.addAll(move(positions, target, dryRun));
             }
@@ -129,9 +135,7 @@ public final class InboundSeek {
             if (!dryRun) {
                 // A partition that the receiver has not seen yet must still wait for the older ones.
                 boolean isAdded = stored.map(Position::isAdded).orElse(!own.isEmpty());
-                positions.write(
-                        inbound.name(),
-                        partition, topic.id(), move.to(), isAdded);
+                positions.write(inbound.name(), partition, topic.id(), move.to(), isAdded);
             }
         }
         if (!dryRun) {

@@ -10,7 +10,8 @@ import java.util.Optional;
  * @param lag empty if the topic is refused, missing or unreadable
  * @param waitsFor the cause and the remedy in the receiver's words; empty unless the condition is {@code WAITING}
  */
-public record InboundTopic(String source, String inbound, String topic, Condition condition, Optional<Lag> lag, String waitsFor) {
+public record InboundTopic(
+        String source, String inbound, String topic, Condition condition, Optional<Lag> lag, String waitsFor) {
 
     /**
      * What the receiver has yet to read.

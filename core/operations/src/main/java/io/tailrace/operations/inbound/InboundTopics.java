@@ -62,7 +62,12 @@ public final class InboundTopics {
                                     .map(Found::new)
                                     .orElseGet(() -> inKafka(admin, scanner, name, stored, maxAge, clock));
                     topics.add(new InboundTopic(
-                            config.source().name(), inbound.name(), name, found.condition(), found.lag(), found.waitsFor()));
+                            config.source().name(),
+                            inbound.name(),
+                            name,
+                            found.condition(),
+                            found.lag(),
+                            found.waitsFor()));
                 }
             }
         }
@@ -70,8 +75,8 @@ public final class InboundTopics {
     }
 
     private record Found(Condition condition, Optional<Lag> lag, String waitsFor) {
- Found(Condition condition) {
- this(condition, Optional.empty(), "");
+        Found(Condition condition) {
+            this(condition, Optional.empty(), "");
         }
     }
 

@@ -27,7 +27,13 @@ final class StoredPositions {
      * @param isAdded whether the partition is newer than the others, and the receiver has yet to begin it
      * @param waiting why the receiver last had to wait, with the remedy
      */
-    record Position(int partition, String topicId, long nextOffset, boolean isAdded, Optional<String> refusal, Optional<String> waiting) {}
+    record Position(
+            int partition,
+            String topicId,
+            long nextOffset,
+            boolean isAdded,
+            Optional<String> refusal,
+            Optional<String> waiting) {}
 
     private final Connection connection;
     private final String table;
@@ -52,7 +58,8 @@ final class StoredPositions {
                         row.getString(2),
                         row.getLong(3),
                         row.getBoolean(4),
-                        Optional.ofNullable(row.getString(5)), Optional.ofNullable(row.getString(6))),
+                        Optional.ofNullable(row.getString(5)),
+                        Optional.ofNullable(row.getString(6))),
                 topic);
     }
 
@@ -61,8 +68,17 @@ final class StoredPositions {
         Sql.run(connection, "LOCK TABLE %s IN EXCLUSIVE MODE".formatted(table));
     }
 
-    void write(String inbound, TopicPartition partition, String topicId, long offset, boolean isAdded) throws SQLException {
-        Sql.run(connection, WRITE.formatted(table), partition.topic(), partition.partition(), inbound, topicId, offset, isAdded);
+    void write(String inbound, TopicPartition partition, String topicId, long offset, boolean isAdded)
+            throws SQLException {
+        Sql.run(
+                connection,
+                WRITE.formatted(table),
+                partition.topic(),
+                partition.partition(),
+                inbound,
+                topicId,
+                offset,
+                isAdded);
     }
 
     /** Removes the partitions that only a former topic of this name had. */

@@ -39,7 +39,9 @@ public final class InboundConcerns {
                         subject + " is received "
                                 + Amounts.duration(topic.lag().orElseThrow().oldest()) + " late",
                         lagText(topic) + " " + ASK_EXECUTOR));
-            case WAITING -> Optional.of(Concern.of(Kind.PART_WAITING, subject + " waits to be received", SafeText.singleLine(topic.waitsFor())));
+            case WAITING ->
+                Optional.of(Concern.of(
+                        Kind.PART_WAITING, subject + " waits to be received", SafeText.singleLine(topic.waitsFor())));
             case NO_TABLE ->
                 Optional.of(Concern.of(Kind.PART_WAITING, stopped, "The schema has no table for its position.")
                         .run("tailrace db migrate"));
@@ -74,7 +76,9 @@ public final class InboundConcerns {
     /** Whether the sender's events have waited for long, or will until an operator acts. */
     static boolean isLate(InboundTopic topic) {
         return topic.condition().isRefused()
-                || topic.lag().filter(lag -> lag.oldest().compareTo(FlowReport.MAX_AGE) > 0).isPresent();
+                || topic.lag()
+                        .filter(lag -> lag.oldest().compareTo(FlowReport.MAX_AGE) > 0)
+                        .isPresent();
     }
 
     private static String seek(InboundTopic topic, boolean namesSource, String to) {

@@ -85,7 +85,9 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
 
     /** Answers "Is it keeping up?". */
     public String keepingUp() {
-        if (flow.has(FlowReport.State.NOT_RUNNING) || flow.has(FlowReport.State.BEHIND) || inbound.stream().anyMatch(InboundConcerns::isLate)) {
+        if (flow.has(FlowReport.State.NOT_RUNNING)
+                || flow.has(FlowReport.State.BEHIND)
+                || inbound.stream().anyMatch(InboundConcerns::isLate)) {
             return "No";
         }
         if (flow.has(FlowReport.State.UNKNOWN)) {
@@ -178,7 +180,8 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                     take(KAFKA, "The received topics", readings.inbound(source)).ifPresent(topics::addAll);
                 }
             }
-            topics.forEach(topic -> InboundConcerns.of(topic, config.sources().size() > 1).ifPresent(concerns::add));
+            topics.forEach(topic ->
+                    InboundConcerns.of(topic, config.sources().size() > 1).ifPresent(concerns::add));
             return List.copyOf(topics);
         }
 

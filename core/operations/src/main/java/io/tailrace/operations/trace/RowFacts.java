@@ -144,7 +144,7 @@ final class RowFacts {
             deliveries.add(new RowTrace.Delivery(
                     name,
                     withPayload ? progress : progress.withShortError(),
- name.equals(kind) ? withOrigin(steps) : steps,
+                    name.equals(kind) ? withOrigin(steps) : steps,
                     facts.queue,
                     facts.letterId,
                     cause));
@@ -157,12 +157,14 @@ final class RowFacts {
     /** Receiving is the insert of the row, so it has the time of the first step. */
     private List<Step> withOrigin(List<Step> steps) {
         Stream<Step> origin = received().stream()
-                .flatMap(mark -> steps.stream().limit(1).map(first -> new Step(first.at(), Step.Kind.OTHER, describe(mark))));
+                .flatMap(mark ->
+                        steps.stream().limit(1).map(first -> new Step(first.at(), Step.Kind.OTHER, describe(mark))));
         return Stream.concat(origin, steps.stream()).toList();
     }
 
     private static String describe(Received mark) {
-        boolean hasOtherId = !mark.id().isEmpty() && !mark.id().equalsIgnoreCase(mark.rowId().toString());
+        boolean hasOtherId =
+                !mark.id().isEmpty() && !mark.id().equalsIgnoreCase(mark.rowId().toString());
         return SafeText.singleLine("Received from %s in %s%s"
                 .formatted(mark.source(), mark.position(), hasOtherId ? ", where its id is " + mark.id() : ""));
     }

@@ -132,7 +132,9 @@ final class TopicFacts {
     }
 
     private static Instant start(FoundRows found, RowFacts row) {
-        List<Instant> known = row.channel(row.kind).steps.values().stream().map(RowTrace.Step::at).toList();
+        List<Instant> known = row.channel(row.kind).steps.values().stream()
+                .map(RowTrace.Step::at)
+                .toList();
         return row.capturedAt
                 // The id of a received event tells when the sender wrote it, which may be long before.
                 .or(() -> row.received().flatMap(any -> known.stream().min(Comparator.naturalOrder())))

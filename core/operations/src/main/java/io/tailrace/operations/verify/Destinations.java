@@ -82,14 +82,15 @@ final class Destinations {
 
     /** Whether the fact is a record of an event that came from another service. */
     boolean isReceived(Fact fact) {
-        return fact.kind() == Fact.Kind.RAW_RECEIVED || (fact.isCopy() && fact.topic().equals(topics.inboundEvents()));
+        return fact.kind() == Fact.Kind.RAW_RECEIVED
+                || (fact.isCopy() && fact.topic().equals(topics.inboundEvents()));
     }
 
     boolean isAudited(Fact event) {
- if (isReceived(event)) {
- return routes.audit();
- }
- return RowName.event(event.name())
+        if (isReceived(event)) {
+            return routes.audit();
+        }
+        return RowName.event(event.name())
                 .name()
                 .flatMap(name -> rule(name, event.version()))
                 .map(RoutesConfig.Rule::audit)

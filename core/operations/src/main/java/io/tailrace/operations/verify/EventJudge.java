@@ -96,10 +96,10 @@ final class EventJudge {
         boolean mayHaveRow = !isReceived && (rows > 0 || look.isFirst());
         // Without a row, as after emit, only the transaction tells a copy from an id that was used again.
         // A restored database issues its transaction ids again, so the commit time counts too.
-        Function<Fact, String> transaction = raw -> mayHaveRow ? "" : raw.xid() + " " + (isReceived ? raw.committed() : 0);
+        Function<Fact, String> transaction =
+                raw -> mayHaveRow ? "" : raw.xid() + " " + (isReceived ? raw.committed() : 0);
         Stream<List<Fact>> captured =
-                group(facts.stream().filter(Fact::isRaw), raw -> raw.digest() + " " + transaction.apply(raw))
-                        .stream()
+                group(facts.stream().filter(Fact::isRaw), raw -> raw.digest() + " " + transaction.apply(raw)).stream()
                         .filter(same -> same.size() > Math.max(1, rows));
         Stream<List<Fact>> routed = events.stream()
                 .flatMap(event -> group(deliveries(event), Fact::topic).stream())

@@ -51,7 +51,9 @@ final class RemovedCopies {
         if (audit.isPresent()) {
             return removedFrom(List.of(audit.get().topic().split(",", -1)), audit.get());
         }
-        return event.stream().filter(Fact::isRaw).findFirst()
+        return event.stream()
+                .filter(Fact::isRaw)
+                .findFirst()
                 .filter(raw -> event.stream().noneMatch(fact -> UNDELIVERED.contains(fact.kind()))
                         && !destinations.isAudited(raw))
                 .flatMap(raw -> removedFrom(destinations.of(raw), raw));

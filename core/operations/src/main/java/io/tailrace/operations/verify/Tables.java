@@ -174,7 +174,10 @@ final class Tables {
         boolean hasOtherIds = hasOtherIds(table, now);
         // A received event keeps the sender's id, which is as old as the receiver is late.
         boolean hasOldIds = isOutbox && !InboundConfig.of(config).isEmpty();
-        if (!hasOtherIds && !hasOldIds && scanBytes != Long.MAX_VALUE && size(table).bytes() > (isOutbox ? SMALL_BYTES : scanBytes)) {
+        if (!hasOtherIds
+                && !hasOldIds
+                && scanBytes != Long.MAX_VALUE
+                && size(table).bytes() > (isOutbox ? SMALL_BYTES : scanBytes)) {
             return true;
         }
         String others = recent + " AND (r.id <= ? OR r.id > ?)";

@@ -212,8 +212,12 @@ public final class Verifier {
             return new EngineWait(tables, config, progress).await(SETTLE_TIME, () -> false);
         });
         new MissedRows(config).report(look, tally);
-        new InboundTopics(config, database).refused().forEach(topic -> tally.add(new Gap(
-                "the events of topic %s are not received, because it is refused. See: tailrace status".formatted(topic), true)));
+        new InboundTopics(config, database)
+                .refused()
+                .forEach(topic -> tally.add(new Gap(
+                        "the events of topic %s are not received, because it is refused. See: tailrace status"
+                                .formatted(topic),
+                        true)));
         // A row that the engine has not reached becomes a suspect. Only then is it worth waiting for the engine.
         TopicEvidence topics = judge(look, reader, destinations, Optional.empty(), tally);
         topics.foreignRecords()

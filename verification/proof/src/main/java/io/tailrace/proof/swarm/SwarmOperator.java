@@ -90,7 +90,8 @@ final class SwarmOperator implements AutoCloseable {
     private int requests;
 
     /** Starts two executors, and waits until they run. */
-    SwarmOperator(Testbed testbed, Connection connection, SwarmLedger ledger, SwarmSender sender, Random random) throws SQLException {
+    SwarmOperator(Testbed testbed, Connection connection, SwarmLedger ledger, SwarmSender sender, Random random)
+            throws SQLException {
         this.testbed = testbed;
         this.connection = connection;
         this.ledger = ledger;

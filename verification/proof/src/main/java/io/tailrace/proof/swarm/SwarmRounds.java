@@ -42,7 +42,7 @@ public final class SwarmRounds {
     /** Ends early if a round leaves rows behind, because each later round would wait for them too. */
     public void run(int rounds, ProofResult verdict) throws SQLException {
         try (Connection connection = testbed.sql.connect();
- SwarmSender sender = new SwarmSender(testbed)) {
+                SwarmSender sender = new SwarmSender(testbed)) {
             SwarmLedger ledger = new SwarmLedger(connection);
             try (SwarmOperator operator =
                     new SwarmOperator(testbed, connection, ledger, sender, new Random(random.nextLong()))) {
@@ -52,7 +52,10 @@ public final class SwarmRounds {
                     List<Action> actions = subset(Action.values(), 3);
                     testbed.log(
                             "Round %d of %d: %s with %s".formatted(++round, rounds, names(features), names(actions)));
-                    play(new SwarmWorkload(connection, ledger, sender, round, Set.copyOf(features), random), operator, actions);
+                    play(
+                            new SwarmWorkload(connection, ledger, sender, round, Set.copyOf(features), random),
+                            operator,
+                            actions);
                     ledger.adoptOtherCommands();
                 } while (drain(operator) && round < rounds);
                 verdict.put("swarmRounds", round);

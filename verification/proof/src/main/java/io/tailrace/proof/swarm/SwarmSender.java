@@ -54,7 +54,8 @@ final class SwarmSender implements AutoCloseable {
 
     /** The producer uses no transactions, so each offset is one event. */
     boolean isAllReceived(Connection connection) throws SQLException {
-        return SqlRunner.list(connection, "SELECT sum(next_offset) FROM tailrace.inbound_position", row -> row.getLong(1))
+        return SqlRunner.list(
+                        connection, "SELECT sum(next_offset) FROM tailrace.inbound_position", row -> row.getLong(1))
                 .contains(sent);
     }
 

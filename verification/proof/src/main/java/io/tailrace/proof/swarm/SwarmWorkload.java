@@ -58,7 +58,13 @@ final class SwarmWorkload {
     private final List<String> keys;
     private int limitedRows;
 
-    SwarmWorkload(Connection connection, SwarmLedger ledger, SwarmSender sender, int round, Set<Feature> features, Random random)
+    SwarmWorkload(
+            Connection connection,
+            SwarmLedger ledger,
+            SwarmSender sender,
+            int round,
+            Set<Feature> features,
+            Random random)
             throws SQLException {
         this.connection = connection;
         this.ledger = ledger;

@@ -47,10 +47,15 @@ class InboundOperationsTest {
     @Test
     void seeksWithinWhatInboxRemembersAndShowsEachState(Stack stack) throws Exception {
         try (VerifiedPipeline pipeline = receiving(stack)) {
-            pipeline.parts.createTopics(pipeline.admin, stack.bootstrapServers(), pipeline.parts.topics().inboundEvents());
+            pipeline.parts.createTopics(
+                    pipeline.admin,
+                    stack.bootstrapServers(),
+                    pipeline.parts.topics().inboundEvents());
             assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "It does not exist.");
-            assertThat(pipeline.parts.runFailing("subscriptions seek shop --to latest")).contains("does not exist");
-            assertThat(pipeline.parts.runFailing("subscriptions seek crm --to latest")).contains("has [shop]");
+            assertThat(pipeline.parts.runFailing("subscriptions seek shop --to latest"))
+                    .contains("does not exist");
+            assertThat(pipeline.parts.runFailing("subscriptions seek crm --to latest"))
+                    .contains("has [shop]");
             assertThat(pipeline.parts.runFailing("subscriptions seek shop --to latest --topic other"))
                     .contains("does not read other");
 
@@ -59,14 +64,16 @@ class InboundOperationsTest {
             send(pipeline, 2, "", Duration.ofHours(3));
             send(pipeline, 3, "", Duration.ofHours(1));
             assertThat(pipeline.parts.run("status")).contains("is not received yet", "At most 3 records unread");
-            assertThat(pipeline.parts.run("subscriptions seek shop --to earliest --dry-run")).doesNotContain("limited:");
+            assertThat(pipeline.parts.run("subscriptions seek shop --to earliest --dry-run"))
+                    .doesNotContain("limited:");
             assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("null");
 
             pipeline.parts.run("subscriptions seek shop --to 2h --why moved");
             assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:2 1:0");
             assertThat(pipeline.parts.run("log")).contains("subscriptions seek", "2 offsets skipped", "moved");
             assertThat(pipeline.parts.run("status")).contains("sender: behind. At most 1 record unread");
-            assertThat(pipeline.parts.run("subscriptions seek shop --to earliest")).contains("limited:");
+            assertThat(pipeline.parts.run("subscriptions seek shop --to earliest"))
+                    .contains("limited:");
             assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:1 1:0");
             pipeline.parts.run("subscriptions seek shop --to latest");
             assertThat(pipeline.parts.run("status -o json")).containsPattern("\"reading\",\\s+\"mostRecords\" : 0");
@@ -92,7 +99,8 @@ class InboundOperationsTest {
 
             stack.execute("DROP TABLE tailrace.inbound_position");
             assertThat(pipeline.parts.run("status")).contains("no table for its position");
-            assertThat(pipeline.parts.run("subscriptions seek shop --to latest", 3)).contains("db migrate");
+            assertThat(pipeline.parts.run("subscriptions seek shop --to latest", 3))
+                    .contains("db migrate");
         }
     }
 
@@ -113,7 +121,8 @@ class InboundOperationsTest {
                             "Delivered to " + inboundEvents);
 
             pipeline.app.switchOn("mended");
-            await().atMost(TIMEOUT).until(() -> !pipeline.parts.deadLetters().rowIds(BILLING).isEmpty());
+            await().atMost(TIMEOUT)
+                    .until(() -> !pipeline.parts.deadLetters().rowIds(BILLING).isEmpty());
             pipeline.parts.run("dlq replay --channel billing " + id(2));
             awaitEffects(pipeline, 1, 2);
             pipeline.parts.run("subscriptions rerun billing --since 1h");
@@ -127,7 +136,8 @@ class InboundOperationsTest {
             pipeline.parts.run("subscriptions seek shop --to earliest");
             send(pipeline, 3, "", Duration.ZERO);
             awaitEffects(pipeline, 1, 2, 1, 2, 3);
-            assertThat(pipeline.app.queryLong("SELECT count(*) FROM tailrace.outbox")).isEqualTo(3);
+            assertThat(pipeline.app.queryLong("SELECT count(*) FROM tailrace.outbox"))
+                    .isEqualTo(3);
             assertThat(pipeline.report().findings()).isEmpty();
 
             pipeline.stopExecutor();
@@ -135,7 +145,8 @@ class InboundOperationsTest {
             pipeline.deleteRecords(sender(stack));
             send(pipeline, 5, "", Duration.ZERO);
             pipeline.startExecutor();
-            await().atMost(TIMEOUT).until(() -> pipeline.app.queryString(POSITIONS).equals("0:3:expired"));
+            await().atMost(TIMEOUT)
+                    .until(() -> pipeline.app.queryString(POSITIONS).equals("0:3:expired"));
             assertThat(pipeline.parts.run("verify --since 1h", 3)).contains("because it is refused");
             seekAsAdvised(pipeline, "no longer has the records");
             awaitEffects(pipeline, 1, 2, 1, 2, 3, 5);
@@ -186,7 +197,10 @@ class InboundOperationsTest {
 
     private static VerifiedPipeline receiving(Stack stack) throws SQLException {
         return new VerifiedPipeline(
-                stack, settings -> settings.subscription(BILLING, SOLD).with("inbound.shop.topics", sender(stack)).with("console.port", "0"));
+                stack,
+                settings -> settings.subscription(BILLING, SOLD)
+                        .with("inbound.shop.topics", sender(stack))
+                        .with("console.port", "0"));
     }
 
     private static String sender(Stack stack) {
@@ -206,8 +220,8 @@ class InboundOperationsTest {
                 utf8("{\"n\": " + n + moreFields + "}"));
         Map.of("ce_specversion", "1.0", "ce_id", id(n).toString(), "ce_source", "/shop", "ce_type", SOLD)
                 .forEach((name, value) -> record.headers().add(name, utf8(value)));
-        try (KafkaProducer<byte[], byte[]> producer =
-                KafkaClients.producer(ClientSettings.producer(pipeline.parts.config().kafka()))) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(
+                ClientSettings.producer(pipeline.parts.config().kafka()))) {
             AdminCalls.await(producer.send(record));
         }
     }
