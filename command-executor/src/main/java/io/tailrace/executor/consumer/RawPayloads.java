@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -55,11 +56,16 @@ final class RawPayloads implements AutoCloseable {
 
     private static final Map<String, Object> SETTINGS = Map.of(
             // The records exist already. A fetch that waits at the end of the log would only delay the next one.
-            ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 1,
-            ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1,
-            ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 256 << 10,
-            ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Math.toIntExact(TIMEOUT.toMillis()),
-            ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, Math.toIntExact(TIMEOUT.toMillis()));
+            ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
+            1,
+            ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
+            1,
+            ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
+            256 << 10,
+            ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG,
+            Math.toIntExact(TIMEOUT.toMillis()),
+            ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG,
+            Math.toIntExact(TIMEOUT.toMillis()));
 
     /** A record of an encoded destination, with its event's location in the raw topic. */
     record Encoded(ConsumerRecord<byte[], byte[]> record, int rawPartition, long rawOffset) {
@@ -208,7 +214,7 @@ final class RawPayloads implements AutoCloseable {
         }
     }
 
-    private static long endOfRun(TreeSet<Long> offsets) {
+    private static long endOfRun(NavigableSet<Long> offsets) {
         long last = offsets.first();
         for (long offset : offsets) {
             if (offset - last > MAX_GAP) {

@@ -58,7 +58,8 @@ class RawPayloadsTest {
                     .hasSize(2)
                     .allSatisfy(record -> {
                         assertThat(record.value()).isNull();
-                        assertThat(originalHeaders(record).has(PayloadForm.OMITTED)).isTrue();
+                        assertThat(originalHeaders(record).has(PayloadForm.OMITTED))
+                                .isTrue();
                     });
         }
     }

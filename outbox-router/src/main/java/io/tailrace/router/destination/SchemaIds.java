@@ -126,7 +126,8 @@ public final class SchemaIds implements SchemaLookup {
 
     /** Checks the schema that needs it most, and returns false if none is due. Blocks for the registry and the store. */
     public boolean checkNext() {
-        entries.values().removeIf(each -> each.status instanceof Unavailable && hasPassed(each.requestedAt, MAX_UNUSED));
+        entries.values()
+                .removeIf(each -> each.status instanceof Unavailable && hasPassed(each.requestedAt, MAX_UNUSED));
         Optional<Entry> next = entries.values().stream()
                 .filter(this::isDue)
                 .min(Comparator.comparing((Entry each) -> each.status != null)
@@ -154,7 +155,8 @@ public final class SchemaIds implements SchemaLookup {
                 .toList();
         return missing.isEmpty()
                 ? Optional.empty()
-                : Optional.of("rows wait for the ids of schemas; other rows are delivered: " + String.join("; ", missing));
+                : Optional.of(
+                        "rows wait for the ids of schemas; other rows are delivered: " + String.join("; ", missing));
     }
 
     void forgetUnavailable() {

@@ -97,14 +97,17 @@ public final class RecordRedactor {
     private static OutgoingRecord withOriginalPayload(OutgoingRecord delivered, DecodedRecord event) {
         Headers headers = delivered.headers();
         return headers.has(HeaderName.ENCODED)
-                ? new OutgoingRecord(delivered.topic(), delivered.key(), event.record().value(), EncodedHeaders.original(headers))
+                ? new OutgoingRecord(
+                        delivered.topic(), delivered.key(), event.record().value(), EncodedHeaders.original(headers))
                 : delivered;
     }
 
     /** Only proves the delivery. The sender's secrets are unknown here, so payload and custom headers are left out. */
     private OutgoingRecord auditCopyOfReceived(DecodedRecord event, OutgoingRecord delivered) {
         Headers.Builder headers = delivered.headers().onlyKnown().toBuilder()
-                .add(Received.HEADER, Bytes.utf8(delivered.headers().text(Received.HEADER).orElseThrow()))
+                .add(
+                        Received.HEADER,
+                        Bytes.utf8(delivered.headers().text(Received.HEADER).orElseThrow()))
                 .put(DESTINATION, delivered.topic())
                 .put(delivered.value() == null ? PayloadForm.NULL : PayloadForm.OMITTED);
         return auditRecord(event, null, headers);

@@ -26,8 +26,7 @@ import java.util.function.Predicate;
 public final class ContractCheck {
 
     /** Checks and encodes nothing. */
-    public static final ContractCheck NONE =
-            new ContractCheck(Contracts.NONE, topic -> false, SchemaLookup.NONE);
+    public static final ContractCheck NONE = new ContractCheck(Contracts.NONE, topic -> false, SchemaLookup.NONE);
 
     private static final int MAX_CACHED_TOPICS = 4_096;
 
@@ -95,7 +94,8 @@ public final class ContractCheck {
     }
 
     private static OutgoingRecord encode(OutgoingRecord record, Bytes framed, String contentType) {
-        return new OutgoingRecord(record.topic(), record.key(), framed, EncodedHeaders.of(record.headers(), contentType));
+        return new OutgoingRecord(
+                record.topic(), record.key(), framed, EncodedHeaders.of(record.headers(), contentType));
     }
 
     /** A registry's clients read a tombstone without a schema, and nothing else. */

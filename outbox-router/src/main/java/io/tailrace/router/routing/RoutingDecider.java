@@ -92,21 +92,24 @@ public final class RoutingDecider {
         Optional<RowName> name = verdict.name();
         if (name.isEmpty()) {
             String cause = mark.cause().orElseGet(() -> verdict.match(RowName::text, problem -> problem));
-            String problem = "inbound %s cannot read the record in %s: %s".formatted(mark.inbound(), mark.position(), cause);
+            String problem =
+                    "inbound %s cannot read the record in %s: %s".formatted(mark.inbound(), mark.position(), cause);
             return retryOrDeadLetter(Reason.NAME_INVALID, problem, route.retry(), context);
         }
         if (name.get().version(event.declaredVersion()).isEmpty()) {
             return versionMismatch(event, context);
         }
         String topic = route.topics().get(0);
-        OutgoingRecord record = RouterRecords.routedEvent(event, topic, event.record().key());
+        OutgoingRecord record =
+                RouterRecords.routedEvent(event, topic, event.record().key());
         return preflight(List.of(new Target(record, destinations.of(topic))), route, context);
     }
 
     private static RoutingDecision versionMismatch(DecodedRecord event, AttemptContext context) {
         String problem = "the row declares version %d, which is below 1 or differs from the version in its name"
                 .formatted(event.declaredVersion().orElse(0));
-        return retryOrDeadLetter(Reason.VERSION_MISMATCH, problem, context.routes().retry(), context);
+        return retryOrDeadLetter(
+                Reason.VERSION_MISMATCH, problem, context.routes().retry(), context);
     }
 
     private RoutingDecision decideVerbatim(DecodedRecord event, String topic, AttemptContext context) {

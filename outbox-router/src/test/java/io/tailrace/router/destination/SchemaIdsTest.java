@@ -58,7 +58,9 @@ class SchemaIdsTest {
         assertThat(checked(paid)).isEqualTo(new Known(1));
         assertThat(ids.describeUnavailable().orElseThrow())
                 .contains("sales.placed.v1.schema.json in subject sales-sales.placed", "tailrace contracts publish");
-        assertThat(meters.get("tailrace.router.topic.down").tags("topic", TOPIC, "state", "no-schema").gauges())
+        assertThat(meters.get("tailrace.router.topic.down")
+                        .tags("topic", TOPIC, "state", "no-schema")
+                        .gauges())
                 .hasSize(1);
         assertThat(gauge("destinations.down")).isOne();
 

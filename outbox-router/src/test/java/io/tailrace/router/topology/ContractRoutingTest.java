@@ -68,7 +68,13 @@ class ContractRoutingTest {
                                 new Rule("ledger.*", PLAIN).with(OnDeadLetter.HALT_KEY),
                                 new Rule("sales.*", ENCODED),
                                 new Rule(
-"both.*", Optional.of(ENCODED), Optional.of(PLAIN), PartitionKey.ORDERING_KEY, Optional.empty(), OnDeadLetter.CONTINUE, true))),
+                                        "both.*",
+                                        Optional.of(ENCODED),
+                                        Optional.of(PLAIN),
+                                        PartitionKey.ORDERING_KEY,
+                                        Optional.empty(),
+                                        OnDeadLetter.CONTINUE,
+                                        true))),
                 new RedactConfig(Map.of("both.*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE),
                 new ContractCheck(
                         contracts,
@@ -212,7 +218,9 @@ class ContractRoutingTest {
 
         send("refused", "sales.paid", "k", FITS);
 
-        assertThat(driver.read(DLQ)).extracting(letter -> letter.text(HeaderName.REASON)).containsExactly("too-large");
+        assertThat(driver.read(DLQ))
+                .extracting(letter -> letter.text(HeaderName.REASON))
+                .containsExactly("too-large");
     }
 
     private void send(String id, String name, @Nullable String key, @Nullable String payload) {

@@ -128,7 +128,9 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
             case UNDELIVERABLE ->
                 new Trouble(
                         line,
-                        SchemaWait.parse(line.delivery().progress().detail()).isPresent() ? RowState.SCHEMA_REMEDY : remedy,
+                        SchemaWait.parse(line.delivery().progress().detail()).isPresent()
+                                ? RowState.SCHEMA_REMEDY
+                                : remedy,
                         List.of("status"));
             case BLOCKED ->
                 new Trouble(line, remedy, List.of("trace", head(line).id()));

@@ -89,7 +89,8 @@ public final class SimulatedContracts implements Registry, SchemaStore {
         boolean isEncoded = ENCODED.contains(delivery.topic());
         // An id of an emptied registry stays in use until the next confirmation.
         boolean hasValue = isEncoded
-                ? IntStream.rangeClosed(1, id).anyMatch(each -> Registry.frame(each, payload).equals(delivery.value()))
+                ? IntStream.rangeClosed(1, id)
+                        .anyMatch(each -> Registry.frame(each, payload).equals(delivery.value()))
                 : payload.equals(delivery.value());
         return hasValue && isEncoded == delivery.headers().has(HeaderName.ENCODED)
                 ? Optional.empty()

@@ -66,7 +66,8 @@ class ContractPipelineTest {
             shop.app.insertEvents(SOLD, "k", 0, BACKLOG);
             shop.app.insertEvents(SOLD, null, 0, BACKLOG);
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(shop.parts.health(PipelineStage.ROUTER).detail())
+                    .untilAsserted(() -> assertThat(
+                                    shop.parts.health(PipelineStage.ROUTER).detail())
                             .contains("tailrace contracts publish"));
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(shop.parts.run("status"))
@@ -94,7 +95,9 @@ class ContractPipelineTest {
             awaitEffects(shop, BACKLOG + 2);
 
             var records = shop.awaitRecords(shop.sales, 2 * BACKLOG + 2);
-            assertThat(records.stream().map(each -> ByteBuffer.wrap(each.value()).getInt(1)).distinct())
+            assertThat(records.stream()
+                            .map(each -> ByteBuffer.wrap(each.value()).getInt(1))
+                            .distinct())
                     .containsExactly(first, second);
             registry.beginOutage();
             shop.awaitClean(Topics.EVENTS, Map.of(Verdict.DELIVERED, 2L * BACKLOG + 2));
@@ -114,8 +117,8 @@ class ContractPipelineTest {
         writeJsonSchema(contracts, 10);
         try (VerifiedPipeline shop = new VerifiedPipeline(
                 stack,
-                settings -> settings.subscription(BILLING, "sales.*")
-                        .with("contracts.directory", contracts.toString()))) {
+                settings ->
+                        settings.subscription(BILLING, "sales.*").with("contracts.directory", contracts.toString()))) {
             shop.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             shop.startExecutor();
             UUID bad = shop.app.insertEvent(SOLD, null, 11);

@@ -43,7 +43,8 @@ final class SimulatedRawRecords {
                         RecordKind.EVENT)
                 .put(HeaderName.PAYLOAD, "inline")
                 .build();
-        return new TopicRecord(TOPICS.rawEvents(), Bytes.utf8(row.key), SimulatedContracts.payloadOf(row.id.toString()), headers);
+        return new TopicRecord(
+                TOPICS.rawEvents(), Bytes.utf8(row.key), SimulatedContracts.payloadOf(row.id.toString()), headers);
     }
 
     /** Builds the record for an inserted command or a control message. */
