@@ -97,7 +97,8 @@ public final class RecordRedactor {
     private static OutgoingRecord withOriginalPayload(OutgoingRecord delivered, DecodedRecord event) {
         Headers headers = delivered.headers();
         return headers.has(HeaderName.ENCODED)
-                ? new OutgoingRecord(delivered.topic(), delivered.key(), event.record().value(), EncodedHeaders.original(headers))
+                ? new OutgoingRecord(
+                        delivered.topic(), delivered.key(), event.record().value(), EncodedHeaders.original(headers))
                 : delivered;
     }
 
