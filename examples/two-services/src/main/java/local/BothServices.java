@@ -13,14 +13,16 @@ public class BothServices {
 
         // The billing service gets a database of its own on that PostgreSQL, and uses the same Kafka.
         var postgres = shop.getBean(JdbcTemplate.class);
-        if (postgres.queryForList("SELECT 1 FROM pg_database WHERE datname = 'billing'").isEmpty()) {
+        if (postgres.queryForList("SELECT 1 FROM pg_database WHERE datname = 'billing'")
+                .isEmpty()) {
             postgres.execute("CREATE DATABASE billing");
         }
         var servers = shop.getEnvironment();
         SpringApplication.run(
                 Billing.class,
                 "--spring.config.name=billing",
-                "--spring.datasource.url=" + servers.getProperty("spring.datasource.url").replace("/app", "/billing"),
+                "--spring.datasource.url="
+                        + servers.getProperty("spring.datasource.url").replace("/app", "/billing"),
                 "--spring.kafka.bootstrap-servers=" + servers.getProperty("spring.kafka.bootstrap-servers"));
 
         var orders = shop.getBean(Shop.class);
