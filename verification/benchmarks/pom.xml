@@ -119,6 +119,22 @@
       <groupId>io.tailrace</groupId>
       <artifactId>cli</artifactId>
     </dependency>
+    <!-- For the line of contracts: the formats, and the test kit's registry, which needs none of its test libraries. -->
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-formats</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>test-kit</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- For the comparison of events: Debezium, run as in Debezium Server. -->
     <dependency>
       <groupId>io.debezium</groupId>

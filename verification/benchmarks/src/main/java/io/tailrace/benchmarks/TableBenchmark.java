@@ -3,6 +3,8 @@ package io.tailrace.benchmarks;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.benchmarks.Rounds.Series;
 import io.tailrace.benchmarks.contender.Contender;
+import io.tailrace.benchmarks.contender.EventKind;
+import io.tailrace.benchmarks.contender.ReceivedEvents;
 import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
 import io.tailrace.benchmarks.harness.CommandTurns;
 import io.tailrace.benchmarks.harness.CommandTurns.Work;
@@ -10,10 +12,12 @@ import io.tailrace.benchmarks.harness.EventTurns;
 import io.tailrace.benchmarks.harness.Figure;
 import io.tailrace.benchmarks.harness.InsertForm;
 import io.tailrace.benchmarks.harness.InsertTrial;
+import io.tailrace.benchmarks.harness.ReceivingTurns;
 import io.tailrace.benchmarks.harness.RunningContender;
 import io.tailrace.benchmarks.harness.Turn;
 import io.tailrace.benchmarks.harness.WebhookTurns;
 import io.tailrace.benchmarks.harness.WebhookTurns.Sender;
+import io.tailrace.testkit.RegistryServer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.LocalTime;
@@ -39,6 +43,9 @@ final class TableBenchmark extends Benchmark {
 
     /** At 1,000, the writers and the servers alone nearly fill two slow cores, and the figure is that of their queues. */
     private static final int EVENTS_PER_SECOND = 200;
+
+    /** Each of these also has a handler's transaction. */
+    private static final int RECEIVED_PER_SECOND = 100;
 
     /** The 99th percentile needs its rows. */
     private static final int TURN_SECONDS = 4;
@@ -93,6 +100,8 @@ final class TableBenchmark extends Benchmark {
         measure(this::spring, TableLine.SPRING);
         measure(this::cluster, TableLine.CLUSTER);
         measure(this::webhooks, TableLine.WEBHOOKS);
+        measure(this::receiving, TableLine.RECEIVING, TableLine.RECEIVING_LATENCY);
+        measure(this::contracts, TableLine.CONTRACTS);
     }
 
     private Map<TableLine, List<Map.Entry<Subject, Callable<Turn>>>> inserts(BenchmarkEnvironment environment)
@@ -194,6 +203,45 @@ final class TableBenchmark extends Benchmark {
                                 () -> turns.rate(Sender.SUBSCRIPTION, SLOW_RECEIVER_MILLIS))));
     }
 
+    private Map<TableLine, List<Map.Entry<Subject, Callable<Turn>>>> receiving(BenchmarkEnvironment environment)
+            throws Exception {
+        List<RunningContender> running =
+                environment.start(List.of(Contender.KAFKA_LISTENER, Contender.TAILRACE_RECEIVING), 1);
+        ReceivingTurns peer = new ReceivingTurns(environment, running.get(0));
+        ReceivingTurns own = new ReceivingTurns(environment, running.get(1));
+        return Map.of(
+                TableLine.RECEIVING,
+                List.of(
+                        turn(Subject.RECEIVING_PEER, () -> peer.backlog(ReceivedEvents.NAME, rows)),
+                        turn(Subject.RECEIVING, () -> own.backlog(ReceivedEvents.NAME, rows)),
+                        turn(Subject.RECEIVING_SHARED_PEER, () -> peer.backlog(ReceivedEvents.SHARED_NAME, rows)),
+                        turn(Subject.RECEIVING_SHARED, () -> own.backlog(ReceivedEvents.SHARED_NAME, rows))),
+                TableLine.RECEIVING_LATENCY,
+                List.of(
+                        turn(Subject.RECEIVING_LATENCY_PEER, () -> peer.latency(RECEIVED_PER_SECOND, TURN_SECONDS)),
+                        turn(Subject.RECEIVING_LATENCY, () -> own.latency(RECEIVED_PER_SECOND, TURN_SECONDS))));
+    }
+
+    /** One JVM delivers all kinds, because two JVMs can differ by more than a contract costs. */
+    private Map<TableLine, List<Map.Entry<Subject, Callable<Turn>>>> contracts(BenchmarkEnvironment environment)
+            throws Exception {
+        String registry = "--registry=" + RegistryServer.shared().url();
+        RunningContender running = environment
+                .start(List.of(Contender.TAILRACE_CONTRACTS), 1, registry)
+                .get(0);
+        EventTurns plain = new EventTurns(environment, running, EventKind.PLAIN);
+        EventTurns encoded = new EventTurns(environment, running, EventKind.ENCODED);
+        EventTurns checked = new EventTurns(environment, running, EventKind.CHECKED);
+        // Half a backlog leaves time for twice as many rounds.
+        int half = rows / 2 / EventTurns.PER_TRANSACTION * EventTurns.PER_TRANSACTION;
+        return Map.of(
+                TableLine.CONTRACTS,
+                List.of(
+                        turn(Subject.AVRO, () -> encoded.backlog(half)),
+                        turn(Subject.WITHOUT_CONTRACT, () -> plain.backlog(half)),
+                        turn(Subject.JSON_SCHEMA, () -> checked.backlog(half))));
+    }
+
     private static Map.Entry<Subject, Callable<Turn>> turn(Subject subject, Callable<Turn> turn) {
         return Map.entry(subject, turn);
     }
@@ -237,7 +285,8 @@ final class TableBenchmark extends Benchmark {
         return switch (line) {
             case LATENCY -> TableLine.BACKLOG.warmUpSeconds;
             case COMMANDS, VACUUM, IMPORT -> TableLine.COLD.measuredSeconds;
-            case INSERT, BACKLOG, COLD, SPRING, CLUSTER, WEBHOOKS -> 0;
+            case RECEIVING_LATENCY -> TableLine.RECEIVING.warmUpSeconds;
+            case INSERT, BACKLOG, COLD, SPRING, CLUSTER, WEBHOOKS, RECEIVING, CONTRACTS -> 0;
         };
     }
 
@@ -289,6 +338,7 @@ final class TableBenchmark extends Benchmark {
                 .put("timePercent", timePercent)
                 .put("rows", rows)
                 .put("latencyRowsPerSecond", EVENTS_PER_SECOND)
+                .put("receivedRowsPerSecond", RECEIVED_PER_SECOND)
                 .put("clusterRowsPerSecond", clusterRate);
     }
 
@@ -297,5 +347,8 @@ final class TableBenchmark extends Benchmark {
         results.putInto(report);
         report.line("Latency at %,d rows/s on one broker and %,d on three; backlog and import of %,d rows; heap %s."
                 .formatted(EVENTS_PER_SECOND, clusterRate, rows, options.heap()));
+        if (lines.contains(TableLine.RECEIVING_LATENCY)) {
+            report.line("Latency of received events at %,d rows/s.".formatted(RECEIVED_PER_SECOND));
+        }
     }
 }

@@ -18,7 +18,11 @@ enum TableLine {
     IMPORT(0, 130),
     SPRING(300, 200),
     CLUSTER(170, 130),
-    WEBHOOKS(170, 200);
+    WEBHOOKS(170, 200),
+    RECEIVING(130, 130),
+    RECEIVING_LATENCY(15, 55),
+    /** The last, because its registry runs until the benchmark ends. */
+    CONTRACTS(100, 170);
 
     /** The cap of the warm-up, if the lines before it that share its JVMs have run. */
     final int warmUpSeconds;
@@ -32,6 +36,6 @@ enum TableLine {
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

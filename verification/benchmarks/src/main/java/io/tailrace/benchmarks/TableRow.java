@@ -28,6 +28,10 @@ record TableRow(String work, String beside, Subject baseline, Subject subject, F
     private static final String CONNECT = "Debezium, exactly once";
     private static final String SCHEDULER = "db-scheduler";
     private static final String CLIENT = "plain HTTP client";
+    private static final String RECEIVED = "received events, ";
+    private static final String TO_HANDLER = "another service's topic to the handler, ";
+    private static final String LISTENER = "plain listener";
+    private static final String UNCHECKED = "no contract";
     private static final String USUAL = "its usual";
 
     static final List<TableRow> ALL = List.of(
@@ -59,7 +63,14 @@ record TableRow(String work, String beside, Subject baseline, Subject subject, F
             rate("webhooks of commands", CLIENT, Subject.WEBHOOKS_PEER, Subject.WEBHOOKS),
             rate("webhooks of a subscription", CLIENT, Subject.WEBHOOKS_PEER, Subject.WEBHOOK_EVENTS),
             rate("webhooks of commands" + SLOW, CLIENT, Subject.SLOW_WEBHOOKS_PEER, Subject.SLOW_WEBHOOKS),
-            rate("webhooks of a subscription" + SLOW, CLIENT, Subject.SLOW_WEBHOOKS_PEER, Subject.SLOW_WEBHOOK_EVENTS));
+            rate("webhooks of a subscription" + SLOW, CLIENT, Subject.SLOW_WEBHOOKS_PEER, Subject.SLOW_WEBHOOK_EVENTS),
+            rate(RECEIVED + "a transaction each", LISTENER, Subject.RECEIVING_PEER, Subject.RECEIVING),
+            rate(RECEIVED + "shared transactions", LISTENER, Subject.RECEIVING_SHARED_PEER, Subject.RECEIVING_SHARED),
+            new TableRow(TO_HANDLER + "p50", LISTENER, Subject.RECEIVING_LATENCY_PEER, Subject.RECEIVING_LATENCY, P50),
+            new TableRow(TO_HANDLER + "p99", LISTENER, Subject.RECEIVING_LATENCY_PEER, Subject.RECEIVING_LATENCY, P99),
+            new TableRow(TO_HANDLER + "maximum", LISTENER, Subject.RECEIVING_LATENCY_PEER, Subject.RECEIVING_LATENCY, MAX),
+            rate("a backlog, checked and encoded as Avro", UNCHECKED, Subject.WITHOUT_CONTRACT, Subject.AVRO),
+            rate("a backlog, checked by a JSON Schema", UNCHECKED, Subject.WITHOUT_CONTRACT, Subject.JSON_SCHEMA));
 
     private static TableRow rate(String work, String beside, Subject baseline, Subject subject) {
         return new TableRow(work, beside, baseline, subject, ROWS_PER_SECOND);

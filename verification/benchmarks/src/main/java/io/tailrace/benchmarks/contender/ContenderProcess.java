@@ -2,6 +2,7 @@ package io.tailrace.benchmarks.contender;
 
 import io.tailrace.benchmarks.spring.DbSchedulerService;
 import io.tailrace.benchmarks.spring.TailraceService;
+import io.tailrace.executor.handler.Handlers;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -48,6 +49,9 @@ public final class ContenderProcess implements Callable<Integer> {
             names = "--receiver-port",
             description = "port of the webhooks' receiver; adds the noisy handlers to commands")
     private @Nullable Integer receiverPort;
+
+    @Option(names = "--registry", description = "URL of the schema registry")
+    private String registry = "";
 
     @Option(names = "--set", description = "overrides a setting of the contender")
     private Map<String, String> settings = new HashMap<>();
@@ -97,6 +101,7 @@ public final class ContenderProcess implements Callable<Integer> {
             case DB_SCHEDULER -> new DbSchedulerPipeline(servers.jdbcUrl(database), PollerSettings.of(settings), noise);
             case DB_SCHEDULER_SPRING -> new DbSchedulerService(servers, database, settings);
             case HTTP_CLIENT -> new HttpClientPipeline(Objects.requireNonNull(receiverPort), settings);
+            case KAFKA_LISTENER -> new ListenerPipeline(servers, database, settings);
             case TAILRACE_EVENTS ->
                 new TailracePipeline(servers, database, settings)
                         .withEngine()
@@ -115,6 +120,22 @@ public final class ContenderProcess implements Callable<Integer> {
                         .withEngine()
                         .withRouter()
                         .withExecutor()
+                        .withUpkeep();
+            case TAILRACE_CONTRACTS ->
+                new TailracePipeline(servers, database, settings)
+                        .withContracts(registry)
+                        .withEngine()
+                        .withRouter()
+                        .withUpkeep();
+            case TAILRACE_RECEIVING ->
+                new TailracePipeline(servers, database, settings)
+                        .withInbound()
+                        .withEngine()
+                        .withRouter()
+                        .withExecutor(Handlers.builder()
+                                .add(new ReceivedEvents.Handler(false))
+                                .add(new ReceivedEvents.Handler(true))
+                                .build())
                         .withUpkeep();
         };
     }

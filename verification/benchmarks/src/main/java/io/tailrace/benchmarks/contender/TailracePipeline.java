@@ -83,6 +83,24 @@ public final class TailracePipeline implements ContenderPipeline {
                 .set(section + ".secret", "whsec_" + Base64.getEncoder().encodeToString(new byte[32]));
     }
 
+    /** Adds the contracts of the {@link EventKind}s, and publishes the one that is encoded. */
+    TailracePipeline withContracts(String registryUrl) {
+        file.set("contracts.directory", BenchmarkContracts.DIRECTORY)
+                .set("contracts.registry.url", registryUrl)
+                .set("contracts.registry.topics", List.of(EventKind.ENCODED.topic()));
+        BenchmarkContracts.publish(config());
+        return this;
+    }
+
+    /** Adds the other service's topic, and a subscription for its events. */
+    TailracePipeline withInbound() {
+        file.set("inbound.shop.topics", List.of(ReceivedEvents.TOPIC))
+                .set(
+                        "subscriptions." + ReceivedEvents.SUBSCRIPTION + ".events",
+                        List.of(ReceivedEvents.NAME, ReceivedEvents.SHARED_NAME));
+        return this;
+    }
+
     /** The engine counts a row when its batch is committed. */
     public TailracePipeline withEngine() {
         SimpleMeterRegistry registry = newRegistry();
@@ -112,8 +130,12 @@ public final class TailracePipeline implements ContenderPipeline {
             String webhook = "executor.webhooks." + Noise.WEBHOOK;
             file.set(webhook + ".url", noisy.receiver().toString()).set(webhook + ".allow-private", "true");
         });
+        return withExecutor(handlers.build());
+    }
+
+    TailracePipeline withExecutor(Handlers handlers) {
         SimpleMeterRegistry registry = newRegistry();
-        parts.add(new CommandExecutor(config(), handlers.build(), registry, Clock.systemUTC()));
+        parts.add(new CommandExecutor(config(), handlers, registry, Clock.systemUTC()));
         delivered = () -> registry.find("tailrace.executor.processed").tag("outcome", "completed").counters().stream()
                 .mapToLong(TailracePipeline::count)
                 .sum();

@@ -86,7 +86,7 @@ public final class BenchmarkEnvironment implements AutoCloseable {
             String kafka = contender.usesKafka() ? startBrokers(brokers) : "none";
             if (contender.usesKafka()) {
                 try (BenchmarkTopics topics = new BenchmarkTopics(kafka, brokers)) {
-                    topics.reset(Set.of(), List.of(contender.topic()));
+                    topics.reset(Set.of(), contender.topics());
                 }
             }
             BenchmarkPostgres postgres = startPostgres(contender);

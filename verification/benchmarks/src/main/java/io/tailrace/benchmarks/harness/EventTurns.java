@@ -1,15 +1,19 @@
 package io.tailrace.benchmarks.harness;
 
+import io.tailrace.benchmarks.contender.EventKind;
 import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.harness.EventLedger.Batch;
 import io.tailrace.embedded.harness.BackgroundThreads;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.embedded.harness.Wait;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.StreamSupport;
 
 /** The turns in which one contender delivers events to a {@code read_committed} consumer. Not thread-safe. */
 public final class EventTurns {
@@ -19,19 +23,34 @@ public final class EventTurns {
 
     private final BenchmarkEnvironment environment;
     private final RunningContender running;
+    /** The events' name, as an SQL literal. */
+    private final String name;
+
     private final EventLedger ledger = new EventLedger();
     private final BackgroundThreads consumer = new BackgroundThreads();
 
     /** Returns when a first transaction has reached the consumer. */
     public EventTurns(BenchmarkEnvironment environment, RunningContender running) throws SQLException {
+        this(environment, running, RowSql.NAME, running.contender.topic());
+    }
+
+    /** As the other constructor, for one of several kinds of event that a contender delivers. */
+    public EventTurns(BenchmarkEnvironment environment, RunningContender running, EventKind kind) throws SQLException {
+        this(environment, running, "'" + kind.eventName() + "'", kind.topic());
+        requireEncoding(kind);
+    }
+
+    private EventTurns(BenchmarkEnvironment environment, RunningContender running, String name, String topic)
+            throws SQLException {
         this.environment = environment;
         this.running = running;
+        this.name = name;
         environment.closeLater(() -> {
             consumer.close();
             // A double can arrive after the last turn.
             consumer.requireHealthy();
         });
-        TopicScan scan = new TopicScan(running.bootstrapServers, List.of(running.contender.topic()));
+        TopicScan scan = new TopicScan(running.bootstrapServers, List.of(topic));
         ArrivalTimes.follow(scan, consumer, ledger::add);
         await(insert(PER_TRANSACTION), PER_TRANSACTION, () -> {});
     }
@@ -43,7 +62,7 @@ public final class EventTurns {
         Batch batch = ledger.expect(rows);
         var connections = running.writers();
         TurnMeter meter = environment.beginTurn(running);
-        String insert = RowSql.write(running.contender.outbox(), PacedWriter.NUMBER);
+        String insert = RowSql.write(running.contender.outbox(), name, PacedWriter.NUMBER);
         PacedWriter writer = new PacedWriter(insert, batch.first(), rowsPerSecond, rows);
         writer.start(connections);
         try {
@@ -87,11 +106,23 @@ public final class EventTurns {
         return meter.end(rows, Map.of(Figure.ROWS_PER_SECOND, rows / seconds, Figure.SECONDS, seconds));
     }
 
+    /** A row's number is found in JSON and in Avro alike, so the ledger cannot tell them apart. */
+    private void requireEncoding(EventKind kind) {
+        byte firstByte = kind == EventKind.ENCODED ? 0 : (byte) '{';
+        try (TopicScan scan = new TopicScan(running.bootstrapServers, List.of(kind.topic()))) {
+            Wait.Condition<RuntimeException> hasOne = () -> StreamSupport.stream(scan.poll().spliterator(), false)
+                    .anyMatch(record -> record.value()[0] == firstByte);
+            if (!Wait.until(Duration.ofMinutes(1), 0, hasOne)) {
+                throw running.jvm.failure("wrote the wrong encoding to " + kind.topic());
+            }
+        }
+    }
+
     private Batch insert(int rows) throws SQLException {
         Batch batch = ledger.expect(rows);
         SqlRunner.execute(
                 running.connection(),
-                RowSql.fill(running.contender.outbox(), batch.first(), batch.first() + rows, PER_TRANSACTION));
+                RowSql.fill(running.contender.outbox(), name, batch.first(), batch.first() + rows, PER_TRANSACTION));
         return batch;
     }
 

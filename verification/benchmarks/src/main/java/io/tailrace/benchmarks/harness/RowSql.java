@@ -62,12 +62,17 @@ public final class RowSql {
 
     /** Returns an INSERT of one event for each {@code n} in {@code numbers}. */
     static String write(OutboxKind outbox, String numbers) {
+        return write(outbox, NAME, numbers);
+    }
+
+    /** @param name an SQL literal */
+    static String write(OutboxKind outbox, String name, String numbers) {
         String into = switch (outbox) {
             case TAILRACE, COMMANDS ->
-                outboxTable() + " (event_name, ordering_key, payload, " + ORIGIN_COLUMNS + ") SELECT " + NAME + ", ";
+                outboxTable() + " (event_name, ordering_key, payload, " + ORIGIN_COLUMNS + ") SELECT " + name + ", ";
             case EVENT_ROUTER ->
                 EVENT_ROUTER_NAME + " (id, aggregatetype, type, aggregateid, payload, " + ORIGIN_COLUMNS
-                        + ") SELECT gen_random_uuid(), 'order', " + NAME + ", ";
+                        + ") SELECT gen_random_uuid(), 'order', " + name + ", ";
         };
         return "INSERT INTO " + into + KEY + ", (" + PAYLOAD + ")::json, " + ORIGIN + " FROM " + numbers;
     }
@@ -89,7 +94,12 @@ public final class RowSql {
 
     /** Returns a server-side loop that inserts rows {@code from} to {@code to} - 1. */
     public static String fill(OutboxKind outbox, int from, int to, int rowsPerTransaction) {
-        String write = write(outbox, "generate_series(number, number + %d) n".formatted(rowsPerTransaction - 1));
+        return fill(outbox, NAME, from, to, rowsPerTransaction);
+    }
+
+    /** @param name an SQL literal */
+    static String fill(OutboxKind outbox, String name, int from, int to, int rowsPerTransaction) {
+        String write = write(outbox, name, "generate_series(number, number + %d) n".formatted(rowsPerTransaction - 1));
         return inTransactions(from, to, rowsPerTransaction, write);
     }
 
