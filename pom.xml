@@ -108,6 +108,7 @@
     <micrometer.version>1.17.2</micrometer.version>
     <opentelemetry.version>1.62.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
+    <protobuf.version>4.36.2</protobuf.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version>
     <!-- Must match the log4j-api version of kafka-server. -->
@@ -581,6 +582,12 @@
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-lang3</artifactId>
         <version>3.20.0</version>
+      </dependency>
+      <!-- The version of tailrace-formats. Debezium declares an older one, for a decoder that Tailrace does not use. -->
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-java</artifactId>
+        <version>${protobuf.version}</version>
       </dependency>
       <!-- The version of kafka_2.13; scala-logging declares an older one. -->
       <dependency>

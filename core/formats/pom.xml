@@ -62,7 +62,6 @@
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
-      <version>4.36.2</version>
     </dependency>
     <dependency>
       <groupId>com.squareup.wire</groupId>
@@ -96,7 +95,7 @@
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java-util</artifactId>
-      <version>4.36.2</version>
+      <version>${protobuf.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
