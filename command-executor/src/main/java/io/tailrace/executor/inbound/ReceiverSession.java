@@ -4,6 +4,7 @@ import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.RegistryUnavailableException;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.InboundTable;
 import io.tailrace.executor.claim.InboundTable.Position;
 import io.tailrace.executor.claim.ReceivedRow;
@@ -44,6 +45,9 @@ final class ReceiverSession implements AutoCloseable {
     /** A slow registry must not let the session expire before anything is stored. */
     private static final Duration DECODE_LIMIT = Duration.ofSeconds(5);
 
+    /** The limit of a fetch does not bound a batch, because a small compressed or encoded record can give megabytes. */
+    private static final int MAX_BATCH_BYTES = 16 << 20;
+
     private final TailraceConfig config;
     private final Connection connection;
     private final Map<String, InboundDecoder> decoders;
@@ -66,6 +70,17 @@ final class ReceiverSession implements AutoCloseable {
         final List<String> ignoredTopics = new ArrayList<>();
         final List<TopicPartition> unfinished = new ArrayList<>();
         final Deadline limit = Deadline.after(DECODE_LIMIT);
+        private long bytes;
+
+        void add(ReceivedRow row) {
+            Bytes payload = row.payload();
+            bytes += payload == null ? 0 : payload.length();
+            rows.add(row);
+        }
+
+        boolean isFull() {
+            return bytes >= MAX_BATCH_BYTES || limit.isExpired();
+        }
     }
 
     /** @param decoders by topic */
@@ -188,9 +203,9 @@ final class ReceiverSession implements AutoCloseable {
         InboundDecoder decoder = Objects.requireNonNull(decoders.get(partition.topic()));
         int done = 0;
         try {
-            for (; done < records.size() && !batch.limit.isExpired(); done++) {
+            for (; done < records.size() && !batch.isFull(); done++) {
                 decoder.decode(records.get(done), stored.topicId())
-                        .ifPresentOrElse(batch.rows::add, () -> batch.ignoredTopics.add(partition.topic()));
+                        .ifPresentOrElse(batch::add, () -> batch.ignoredTopics.add(partition.topic()));
             }
         } catch (RegistryUnavailableException e) {
             gates.hold(

@@ -13,6 +13,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Decoded;
 import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -40,6 +41,7 @@ final class ReceiverFixture implements AutoCloseable {
     final TailraceConfig config;
     final MeterRegistry meters = new SimpleMeterRegistry();
     volatile boolean registryIsDown;
+    volatile int padding;
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final KafkaProducer<byte[], byte[]> sender;
@@ -85,7 +87,7 @@ final class ReceiverFixture implements AutoCloseable {
         return start(meters);
     }
 
-    /** Its registry decodes every value to itself. */
+    /** Its registry decodes every value to itself, followed by {@link #padding} blanks. */
     Receiver start(MeterRegistry registry) {
         Receiver receiver = closeLater(new Receiver(
                 config,
@@ -93,7 +95,7 @@ final class ReceiverFixture implements AutoCloseable {
                     if (registryIsDown) {
                         throw new RegistryUnavailableException("the registry is down");
                     }
-                    return Decoded.of(framed);
+                    return Decoded.of(Bytes.utf8(framed.utf8() + " ".repeat(padding)));
                 },
                 registry));
         receiver.start();

@@ -85,6 +85,27 @@ class ReceiverTest {
     }
 
     @Test
+    @Tag("ci")
+    void aPollThatDecodesToManyMegabytesIsStoredInSeveralBatches(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
+            stack.createTopic("orders", 1);
+            billing.joinAsRouter("orders", true);
+            billing.padding = 6 << 20;
+            for (int number = 1; number <= 4; number++) {
+                billing.send("orders", 0, number, "tailrace-encoded=application/json");
+            }
+
+            billing.start();
+
+            billing.awaitQuery(OFFSETS, "4");
+            assertThat(billing.query("SELECT left(payload::text, 1) FROM tailrace.outbox ORDER BY occurred_at, ctid"))
+                    .containsExactly("1", "2", "3", "4");
+            assertThat(billing.query("SELECT DISTINCT xmin::text FROM tailrace.outbox"))
+                    .hasSizeGreaterThan(1);
+        }
+    }
+
+    @Test
     void aBatchThatASeekOvertakesIsNotStored(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders");
                 Connection operator = stack.connect();
