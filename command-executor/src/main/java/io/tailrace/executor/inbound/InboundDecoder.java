@@ -113,7 +113,8 @@ public final class InboundDecoder {
 
     private Received markOf(Envelope envelope, ConsumerRecord<byte[], byte[]> record, String topicId)
             throws UnreadableRecord {
-        String source = Objects.requireNonNullElse(envelope.get(HeaderName.CE_SOURCE), record.topic());
+        String stated = envelope.get(HeaderName.CE_SOURCE);
+        String source = stated == null || stated.isEmpty() ? record.topic() : stated;
         String id = Objects.requireNonNullElse(envelope.get(HeaderName.CE_ID), "");
         if (id.isEmpty() && envelope.form() == Form.DEBEZIUM) {
             id = envelope.attributes().getOrDefault(Envelope.DEBEZIUM_ID, "");

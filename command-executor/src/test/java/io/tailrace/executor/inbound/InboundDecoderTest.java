@@ -205,6 +205,12 @@ class InboundDecoderTest {
         assertThat(row(record(null, null)).id()).isEqualTo(named("unreadable " + ofPosition));
     }
 
+    /** Otherwise the ids of different topics would count as repeats of each other. */
+    @Test
+    void anEmptySourceCountsAsNone() throws Exception {
+        assertThat(row(binary(null, "ce_source=")).mark().source()).isEqualTo("orders");
+    }
+
     private static UUID named(String name) {
         return UUID.nameUUIDFromBytes(utf8(name));
     }
