@@ -87,8 +87,8 @@ public final class InboundDecoder {
 
     private ReceivedRow rowOf(Envelope envelope, ConsumerRecord<byte[], byte[]> record, String topicId)
             throws UnreadableRecord, RegistryUnavailableException {
-        Received mark = markOf(envelope, record, topicId);
         RowName name = nameOf(envelope);
+        Received mark = markOf(envelope, name, record, topicId);
         Integer version = versionOf(envelope, name);
         Map<String, String> custom = customOf(envelope);
         Origin origin = originOf(envelope, custom);
@@ -111,7 +111,7 @@ public final class InboundDecoder {
         return row;
     }
 
-    private Received markOf(Envelope envelope, ConsumerRecord<byte[], byte[]> record, String topicId)
+    private Received markOf(Envelope envelope, RowName name, ConsumerRecord<byte[], byte[]> record, String topicId)
             throws UnreadableRecord {
         String stated = envelope.get(HeaderName.CE_SOURCE);
         String source = stated == null || stated.isEmpty() ? record.topic() : stated;
@@ -122,6 +122,9 @@ public final class InboundDecoder {
             throw new UnreadableRecord("the CloudEvent has no id");
         }
         UUID rowId = id.isEmpty() ? RowIds.ofPosition(topicId, record) : RowIds.ofEvent(source, id);
+        if (envelope.form() == Form.DEBEZIUM && !id.isEmpty() && mayNameAnEntity(id, envelope)) {
+            rowId = RowIds.ofContent(source, id, name.text(), envelope.value());
+        }
         return new Received(
                 rowId,
                 inbound.name(),
@@ -132,6 +135,11 @@ public final class InboundDecoder {
                 id,
                 timeOf(envelope, record),
                 Optional.empty());
+    }
+
+    /** Other producers than Debezium write a header {@code id} too, and may mean the order instead of the event. */
+    private static boolean mayNameAnEntity(String id, Envelope envelope) {
+        return !RowIds.isUuid(id) || id.equals(keyOf(envelope));
     }
 
     private static Optional<Instant> timeOf(Envelope envelope, ConsumerRecord<byte[], byte[]> record) {

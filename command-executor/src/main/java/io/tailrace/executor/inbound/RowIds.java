@@ -2,8 +2,12 @@ package io.tailrace.executor.inbound;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.contract.Sha256;
+import io.tailrace.contract.record.Bytes;
+import java.util.HexFormat;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
 
 /** Derives the ids of received rows. The inbox stores them, so a change here would let old events take effect again. */
 final class RowIds {
@@ -18,6 +22,12 @@ final class RowIds {
     /** For an id that is no UUID, or whose UUID another source has used. */
     static UUID ofName(String source, String id) {
         return named("event", source.length() + " " + source + id);
+    }
+
+    /** For an id that may not identify the event. A true repeat has the same name and value too. */
+    static UUID ofContent(String source, String id, String name, @Nullable Bytes value) {
+        String digest = value == null ? "" : HexFormat.of().formatHex(Sha256.bytes(value.array()));
+        return named("content", ofName(source, id) + " " + name + " " + digest);
     }
 
     /** For a record without an id. The timestamp tells it from one that takes its offset after a truncation. */
@@ -35,7 +45,7 @@ final class RowIds {
     }
 
     /** {@link UUID#fromString} also accepts texts such as {@code 1-2-3-4-5}. */
-    private static boolean isUuid(String text) {
+    static boolean isUuid(String text) {
         boolean fits = text.length() == 36;
         for (int i = 0; fits && i < text.length(); i++) {
             char c = text.charAt(i);

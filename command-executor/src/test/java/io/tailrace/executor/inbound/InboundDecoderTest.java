@@ -147,6 +147,23 @@ class InboundDecoderTest {
     }
 
     @Test
+    void aHeaderIdThatMayNameAnOrderDoesNotMakeItsLaterEventsRepeats() throws Exception {
+        for (String order : List.of("4711", ID)) {
+            UUID placed = idOf(order, "a.placed", "{}");
+            assertThat(idOf(order, "a.placed", "{}")).isEqualTo(placed);
+            assertThat(idOf(order, "a.shipped", "{}")).isNotEqualTo(placed);
+            assertThat(idOf(order, "a.placed", "{\"n\":2}")).isNotEqualTo(placed);
+        }
+    }
+
+    private static UUID idOf(String order, String type, String value) throws Exception {
+        return decoder("{type}", false, Encoding.PLAIN)
+                .decode(record(utf8(order), utf8(value), "id=" + order, "type=" + type), "id")
+                .orElseThrow()
+                .id();
+    }
+
+    @Test
     void believesRolesOnlyWhereConfigured() throws Exception {
         InboundDecoder trusting = decoder("{ce_type}", true, Encoding.PLAIN);
         for (var record : List.of(
@@ -199,7 +216,7 @@ class InboundDecoderTest {
     @Test
     void derivesStableIds() throws Exception {
         assertThat(row(binary(null, "ce_id=1-2-3-4-5")).id()).isEqualTo(named("event 5 /shop1-2-3-4-5"));
-        assertThat(row(record(null, null, "ce_type=a.b", "id=7")).id()).isEqualTo(named("event 6 orders7"));
+        assertThat(row(record(null, null, "ce_type=a.b", "id=7")).id()).isEqualTo(named("content " + named("event 6 orders7") + " a.b "));
         UUID ofPosition = named("position topic-id 3 17 1000");
         assertThat(row(record(null, null, "ce_type=a.b")).id()).isEqualTo(ofPosition);
         assertThat(row(record(null, null)).id()).isEqualTo(named("unreadable " + ofPosition));
