@@ -40,8 +40,8 @@ public final class InboundDecoder {
 
     /** Turns a value that is encoded for a registry into JSON. */
     public interface EncodedValues {
-        /** @param isTrusted whether a Tailrace router has labelled the record as encoded */
-        Decoded decode(Bytes framed, boolean isTrusted) throws RegistryUnavailableException;
+        /** @param label the header {@code tailrace-schema}; empty if the record has none */
+        Decoded decode(Bytes framed, String label) throws RegistryUnavailableException;
     }
 
     private final InboundConfig inbound;
@@ -185,7 +185,7 @@ public final class InboundDecoder {
             throws UnreadableRecord, RegistryUnavailableException {
         Bytes value = envelope.value();
         if (value != null && isEncoded) {
-            Decoded decoded = encoded.decode(value, envelope.get(HeaderName.ENCODED) != null);
+            Decoded decoded = encoded.decode(value, Objects.requireNonNullElse(envelope.get(HeaderName.SCHEMA), ""));
             value = decoded.json();
             if (value == null) {
                 throw new UnreadableRecord("the encoded value cannot be decoded: " + decoded.problem());

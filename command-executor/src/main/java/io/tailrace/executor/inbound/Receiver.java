@@ -97,7 +97,7 @@ public final class Receiver implements AutoCloseable {
                     ::decode;
         }
         // Stored as they are, such values could never be replayed as JSON.
-        return (framed, isTrusted) -> {
+        return (framed, label) -> {
             throw new RegistryUnavailableException("set contracts.registry.url to the sender's registry, and restart");
         };
     }

@@ -82,6 +82,7 @@ class RawPayloadsTest {
         Headers headers = KafkaHeaders.fromKafka(record.headers());
         assertThat(headers.text(HeaderName.CONTENT_TYPE)).contains(JSON);
         assertThat(headers.has(HeaderName.ENCODED)).isFalse();
+        assertThat(headers.has(HeaderName.SCHEMA)).isFalse();
         return headers;
     }
 
@@ -104,7 +105,7 @@ class RawPayloadsTest {
 
     private static Encoded encoded(int partition, int offset) {
         var record = new ConsumerRecord<>("sales", 0, 0, new byte[1], new byte[5]);
-        KafkaHeaders.toKafka(EncodedHeaders.of(headers(partition, offset), "application/avro"))
+        KafkaHeaders.toKafka(EncodedHeaders.of(headers(partition, offset), "application/avro", "f0"))
                 .forEach(record.headers()::add);
         return new Encoded(record, partition, offset);
     }

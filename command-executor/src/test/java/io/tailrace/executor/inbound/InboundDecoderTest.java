@@ -41,12 +41,12 @@ class InboundDecoderTest {
     /** Stands for a registry that knows the schema of values which begin with a zero. */
     static InboundDecoder decoder(String eventName, boolean trustRoles, Encoding encoding) {
         InboundConfig inbound = new InboundConfig("shop", List.of("orders"), eventName, trustRoles, encoding);
-        return new InboundDecoder(inbound, "billing/billing", (framed, isTrusted) -> {
+        return new InboundDecoder(inbound, "billing/billing", (framed, label) -> {
             if (framed.utf8().equals("down")) {
                 throw new RegistryUnavailableException("down");
             }
             return framed.utf8().startsWith("\0")
-                    ? Decoded.of(Bytes.utf8("{\"trusted\":" + isTrusted + "}"))
+                    ? Decoded.of(Bytes.utf8("{\"label\":\"" + label + "\"}"))
                     : Decoded.unreadable("no frame");
         });
     }
@@ -287,16 +287,18 @@ class InboundDecoderTest {
 
     @Test
     void decodesLabelledValuesAndAllOfARegistryTopic() throws Exception {
-        String[] label = {"tailrace-seq=1:5", "content-type=application/avro", "tailrace-encoded=application/json"};
+        String[] label = {
+            "tailrace-seq=1:5", "content-type=application/avro", "tailrace-encoded=application/json", "tailrace-schema=f0"
+        };
         ReceivedRow labelled = row(binary(new byte[1], label));
-        assertThat(labelled.payload()).isEqualTo(Bytes.utf8("{\"trusted\":true}"));
+        assertThat(labelled.payload()).isEqualTo(Bytes.utf8("{\"label\":\"f0\"}"));
         assertThat(labelled.contentType()).isEqualTo("application/json");
         assertThatThrownBy(() -> row(binary(utf8("down"), label))).isInstanceOf(RegistryUnavailableException.class);
 
         InboundDecoder encoded = decoder("sales.placed", false, Encoding.REGISTRY);
         ReceivedRow foreign = encoded.decode(binary(new byte[1], "content-type=application/avro"), "id")
                 .orElseThrow();
-        assertThat(foreign.payload()).isEqualTo(Bytes.utf8("{\"trusted\":false}"));
+        assertThat(foreign.payload()).isEqualTo(Bytes.utf8("{\"label\":\"\"}"));
         assertThat(foreign.isJson()).isTrue();
         assertThat(encoded.decode(binary(null), "id").orElseThrow().payload()).isNull();
         assertThat(row(binary(new byte[1])).payload()).as("never guessed").isEqualTo(Bytes.of(new byte[1]));

@@ -89,7 +89,7 @@ final class ReceiverFixture implements AutoCloseable {
     Receiver start(MeterRegistry registry) {
         Receiver receiver = closeLater(new Receiver(
                 config,
-                (framed, isTrusted) -> {
+                (framed, label) -> {
                     if (registryIsDown) {
                         throw new RegistryUnavailableException("the registry is down");
                     }

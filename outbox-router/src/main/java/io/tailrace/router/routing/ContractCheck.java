@@ -4,6 +4,7 @@ import io.tailrace.contract.format.Checked;
 import io.tailrace.contract.format.Contract;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.format.Registry;
+import io.tailrace.contract.format.SchemaLabel;
 import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.BoundedCache;
@@ -85,17 +86,19 @@ public final class ContractCheck {
             return new Violated(what + ": " + checked.get().describe());
         }
         String contentType = contract.orElseThrow().contentType();
+        SchemaLabel label = new SchemaLabel(
+                contract.orElseThrow().fingerprint(), checked.get().hasDeclaredNames());
         List<OutgoingRecord> passed = new ArrayList<>(records.size());
         for (OutgoingRecord record : records) {
             Integer id = ids.get(record.topic());
-            passed.add(id == null ? record : encode(record, Registry.frame(id, body), contentType));
+            passed.add(id == null ? record : encode(record, Registry.frame(id, body), contentType, label));
         }
         return new Passed(passed);
     }
 
-    private static OutgoingRecord encode(OutgoingRecord record, Bytes framed, String contentType) {
+    private static OutgoingRecord encode(OutgoingRecord record, Bytes framed, String contentType, SchemaLabel label) {
         return new OutgoingRecord(
-                record.topic(), record.key(), framed, EncodedHeaders.of(record.headers(), contentType));
+                record.topic(), record.key(), framed, EncodedHeaders.of(record.headers(), contentType, label.text()));
     }
 
     /** A registry's clients read a tombstone without a schema, and nothing else. */

@@ -200,7 +200,7 @@ class SchemaIdsTest {
         }
 
         @Override
-        public Decoded decode(Bytes framed, boolean isTrusted) {
+        public Decoded decode(Bytes framed, String label) {
             throw new AssertionError("a router does not decode");
         }
 

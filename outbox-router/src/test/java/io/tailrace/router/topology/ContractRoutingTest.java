@@ -165,6 +165,7 @@ class ContractRoutingTest {
         assertThat(encoded.value()).isEqualTo(FRAME + FITS);
         assertThat(encoded.key()).isEqualTo("k");
         assertThat(encoded.text(HeaderName.ENCODED)).isEqualTo("application/json");
+        assertThat(encoded.text(HeaderName.SCHEMA)).matches("[0-9a-f]{64}");
         assertThat(encoded.text(HeaderName.CONTENT_TYPE)).isNotEqualTo("application/json");
         OutputRecord legacy = driver.read(PLAIN).get(0);
         assertThat(legacy.value()).isEqualTo(FITS);
@@ -173,6 +174,7 @@ class ContractRoutingTest {
         assertThat(List.of(legacy, copy)).allSatisfy(record -> {
             assertThat(record.text(HeaderName.CONTENT_TYPE)).isEqualTo("application/json");
             assertThat(record.headers().has(HeaderName.ENCODED)).isFalse();
+            assertThat(record.headers().has(HeaderName.SCHEMA)).isFalse();
         });
     }
 

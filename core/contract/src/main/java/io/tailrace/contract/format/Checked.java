@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param violations at most {@link #MAX_VIOLATIONS}; empty if the payload fits
  * @param body what follows the schema id in an encoded record; null if there are violations
+ * @param hasDeclaredNames whether the payload has Protobuf's declared names, such as {@code order_id}, and not its JSON
+ *     names; the body does not tell
  */
-public record Checked(List<Violation> violations, @Nullable Bytes body) {
+public record Checked(List<Violation> violations, @Nullable Bytes body, boolean hasDeclaredNames) {
 
     public static final int MAX_VIOLATIONS = 10;
 
@@ -20,11 +22,15 @@ public record Checked(List<Violation> violations, @Nullable Bytes body) {
     }
 
     public static Checked fits(Bytes body) {
-        return new Checked(List.of(), body);
+        return fits(body, false);
+    }
+
+    public static Checked fits(Bytes body, boolean hasDeclaredNames) {
+        return new Checked(List.of(), body, hasDeclaredNames);
     }
 
     public static Checked violates(List<Violation> violations) {
-        return new Checked(violations, null);
+        return new Checked(violations, null, false);
     }
 
     public static Checked violates(String path, String expected) {

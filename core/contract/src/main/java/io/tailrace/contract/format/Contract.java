@@ -17,7 +17,7 @@ public interface Contract {
     /** The full name of the Avro record or Protobuf message; for JSON Schema its title, else the event name. */
     String recordName();
 
-    /** Equal for schemas that differ only in layout and documentation. */
+    /** Equal for schemas that differ only in layout and documentation. Records carry it, so no release may change it. */
     String fingerprint();
 
     /** The {@code content-type} of an encoded record. */

@@ -23,9 +23,10 @@ public interface Registry {
     /**
      * Turns an encoded value into JSON. A schema that was seen before is used during an outage too.
      *
-     * @param isTrusted whether a Tailrace router wrote the value, so that an unknown id is the registry's fault
+     * @param label the text of the record's {@link SchemaLabel}; empty if no Tailrace router wrote it
+     * @throws RegistryUnavailableException also if the id may mean another schema than that of the value
      */
-    Decoded decode(Bytes framed, boolean isTrusted) throws RegistryUnavailableException;
+    Decoded decode(Bytes framed, String label) throws RegistryUnavailableException;
 
     /** Returns the value of an encoded record: a zero byte, the id, and {@link Checked#body}. */
     static Bytes frame(int id, Bytes body) {

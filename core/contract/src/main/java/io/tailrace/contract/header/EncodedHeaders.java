@@ -5,11 +5,17 @@ public final class EncodedHeaders {
 
     private EncodedHeaders() {}
 
-    /** @param contentType of the encoding */
-    public static Headers of(Headers original, String contentType) {
+    /**
+     * Returns the headers of the encoded record.
+     *
+     * @param contentType of the encoding
+     * @param label the value of {@link HeaderName#SCHEMA}
+     */
+    public static Headers of(Headers original, String contentType, String label) {
         return original.toBuilder()
                 .putIfPresent(HeaderName.ENCODED, original.textOrNull(HeaderName.CONTENT_TYPE))
                 .put(HeaderName.CONTENT_TYPE, contentType)
+                .put(HeaderName.SCHEMA, label)
                 .build();
     }
 
@@ -18,6 +24,7 @@ public final class EncodedHeaders {
         return encoded.toBuilder()
                 .putIfPresent(HeaderName.CONTENT_TYPE, encoded.textOrNull(HeaderName.ENCODED))
                 .remove(HeaderName.ENCODED)
+                .remove(HeaderName.SCHEMA)
                 .build();
     }
 }

@@ -75,6 +75,8 @@ public enum HeaderName {
     PAYLOAD("tailrace-payload"),
     /** On a record that is encoded for a registry: the content type of the row's own payload. */
     ENCODED("tailrace-encoded"),
+    /** On a record that is encoded for a registry: the schema's fingerprint, and how the payload spelt its fields. */
+    SCHEMA("tailrace-schema"),
     REPLAY_ID("tailrace-replay-id"),
     REPLAY_COUNT("tailrace-replay-count"),
     REPLAY_BY("tailrace-replay-by"),
@@ -128,7 +130,7 @@ public enum HeaderName {
 
     /** Whether consumers of a destination topic receive this header. */
     public boolean keptAtDestination() {
-        return !isDelivery() || this == SEQ || this == REPLAY_ID || this == LATE || this == ENCODED;
+        return !isDelivery() || this == SEQ || this == REPLAY_ID || this == LATE || this == ENCODED || this == SCHEMA;
     }
 
     /** Returns the header with the given key, or empty if the key is unknown. */

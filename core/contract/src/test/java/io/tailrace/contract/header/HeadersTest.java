@@ -26,7 +26,7 @@ class HeadersTest {
                                 + " tailrace-turn tailrace-xid tailrace-kind tailrace-control tailrace-subscription tailrace-attempt tailrace-not-before"
                                 + " tailrace-wait tailrace-first-failed-at tailrace-failed-at tailrace-reason tailrace-error-class"
                                 + " tailrace-error-message tailrace-error-stack tailrace-stage tailrace-destination"
-                                + " tailrace-origin-topic tailrace-origin-partition tailrace-origin-offset tailrace-payload tailrace-encoded"
+                                + " tailrace-origin-topic tailrace-origin-partition tailrace-origin-offset tailrace-payload tailrace-encoded tailrace-schema"
                                 + " tailrace-replay-id tailrace-replay-count tailrace-replay-by tailrace-late tailrace-behind tailrace-halts tailrace-forwarded-by tailrace-due-since tailrace-announced __streams.errors.exception __streams.errors.message"
                                 + " __streams.errors.stacktrace __streams.errors.topic __streams.errors.partition __streams.errors.offset");
     }
@@ -95,6 +95,7 @@ class HeadersTest {
                         "traceparent",
                         "tailrace-seq",
                         "tailrace-encoded",
+                        "tailrace-schema",
                         "tailrace-replay-id",
                         "tailrace-late",
                         "own");

@@ -6,6 +6,7 @@ import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.format.Registry;
 import io.tailrace.contract.format.RegistrySettings;
 import io.tailrace.contract.format.RegistryUnavailableException;
+import io.tailrace.contract.format.SchemaLabel;
 import io.tailrace.contract.format.SchemaStore;
 import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.record.Bytes;
@@ -104,22 +105,21 @@ public final class HttpRegistry implements Registry {
     }
 
     @Override
-    public Decoded decode(Bytes framed, boolean isTrusted) throws RegistryUnavailableException {
+    public Decoded decode(Bytes framed, String label) throws RegistryUnavailableException {
         byte[] bytes = framed.array();
         if (bytes.length < FRAME_BYTES || bytes[0] != 0 || bytes[1] < 0) {
             return Decoded.unreadable("the value does not begin with a zero byte and a schema id of four bytes");
         }
         int id = ByteBuffer.wrap(bytes).getInt(1);
+        Bytes body = Bytes.of(Arrays.copyOfRange(bytes, FRAME_BYTES, bytes.length));
+        SchemaLabel stated = SchemaLabel.parse(label);
+        if (!stated.fingerprint().isEmpty()) {
+            return writerSchemas.find(id, stated.fingerprint()).decode(body, stated.hasDeclaredNames());
+        }
         Optional<WriterSchemas.Decoder> decoder = writerSchemas.find(id);
-        if (decoder.isPresent()) {
-            return decoder.get().decode(Bytes.of(Arrays.copyOfRange(bytes, FRAME_BYTES, bytes.length)));
-        }
-        String problem = "the registry at " + api.url() + " lacks the schema " + id + ", or one that it refers to";
-        if (isTrusted) {
-            throw new RegistryUnavailableException(
-                    problem + "; restore the registry, or set contracts.registry.url to the sender's");
-        }
-        return Decoded.unreadable(problem);
+        return decoder.isPresent()
+                ? decoder.get().decode(body, false)
+                : Decoded.unreadable(writerSchemas.describeLack(id));
     }
 
     /** Registers what a schema refers to, each under its name as the subject, and returns what is left to register. */

@@ -6,6 +6,7 @@ import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.contract.format.SchemaStore;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.formats.schema.Compiled;
+import io.tailrace.formats.schema.Fingerprints;
 import io.tailrace.formats.schema.Format;
 import io.tailrace.formats.schema.Limits;
 import java.time.Clock;
@@ -16,15 +17,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The schemas with which received records were written, by their ids. Thread-safe; two threads may fetch the same one.
+ * The schemas with which received records were written. Thread-safe; two threads may fetch the same one.
  *
- * <p>A registry that has lost its data gives an id to another schema, so an answer is believed only for a while. After
- * that, and after a start, the remembered schema is used only if the registry is unreachable or lacks the id.
+ * <p>A registry that has lost its data gives an id to another schema. So a router's record is read only with a schema
+ * that has the fingerprint which the record states. Other records have only the id, which is confirmed from time to
+ * time and after a start. While it means another schema than at first, they wait, because either may be theirs.
  */
 final class WriterSchemas {
 
@@ -43,8 +47,11 @@ final class WriterSchemas {
     private final Clock clock;
     private final List<Format> formats;
 
-    // Both guarded by this. The least recently used schema comes first.
-    private final Map<Integer, Known> known = new LinkedHashMap<>(16, 0.75f, true);
+    /** The ids that the registry has last answered with another schema than the remembered one. */
+    private final Set<Integer> reused = ConcurrentHashMap.newKeySet();
+
+    // Both guarded by this. A key is an id or a fingerprint. The least recently used schema comes first.
+    private final Map<Object, Known> known = new LinkedHashMap<>(16, 0.75f, true);
     private int totalSize;
 
     /** Shared by all ids, because each request to a silent registry takes its whole timeout. */
@@ -52,10 +59,11 @@ final class WriterSchemas {
 
     @FunctionalInterface
     interface Decoder {
-        Decoded decode(Bytes body);
+        Decoded decode(Bytes body, boolean hasDeclaredNames);
     }
 
-    private record Known(RegisteredSchema schema, Decoder decoder, Period believed) {}
+    /** @param believed for how long its id needs no confirmation */
+    private record Known(RegisteredSchema schema, String fingerprint, Decoder decoder, Period believed) {}
 
     private record Period(Instant start, Duration length) {
         /** A clock that is set back ends the period. */
@@ -71,23 +79,51 @@ final class WriterSchemas {
         this.formats = formats;
     }
 
-    /** Returns empty if the registry lacks the id, and it was never seen. */
+    /** Returns the schema with a fingerprint. The id only tells where to fetch one that was never seen. */
+    Decoder find(int id, String fingerprint) throws RegistryUnavailableException {
+        Known cached = cached(fingerprint);
+        if (cached != null) {
+            return cached.decoder();
+        }
+        String key = "fingerprints/" + fingerprint;
+        Known found = stored(id, key);
+        if (found == null || !found.fingerprint().equals(fingerprint)) {
+            Optional<RegisteredSchema> current = api.schema(id);
+            if (current.isEmpty()) {
+                throw new RegistryUnavailableException(
+                        describeLack(id) + "; restore the registry, or set contracts.registry.url to the sender's");
+            }
+            found = compile(id, current.get());
+            if (!found.fingerprint().equals(fingerprint)) {
+                throw new RegistryUnavailableException(
+                        "the registry at " + api.url() + " has another schema under the id " + id
+                                + " than the sender used; restore the registry, or set contracts.registry.url to the"
+                                + " sender's");
+            }
+            store.put(key, found.schema().toJson());
+        }
+        cache(fingerprint, found);
+        return found.decoder();
+    }
+
+    /** Returns the schema of a record without a fingerprint; empty if the registry lacks the id, and it was never seen. */
     Optional<Decoder> find(int id) throws RegistryUnavailableException {
         Known cached = cached(id);
         Instant now = clock.instant();
         if (cached != null && cached.believed().contains(now)) {
             return Optional.of(cached.decoder());
         }
-        Optional<RegisteredSchema> earlier =
-                cached == null ? store.get(key(id)).flatMap(RegisteredSchema::fromJson) : Optional.of(cached.schema());
+        Known earlier = cached == null ? stored(id, key(id)) : cached;
+        Known fallback = reused.contains(id) ? null : earlier;
         Period down = outage;
-        if (earlier.isPresent() && down != null && down.contains(now)) {
-            return Optional.of(remember(id, earlier.get(), down));
+        if (fallback != null && down != null && down.contains(now)) {
+            return Optional.of(remember(id, fallback, down));
         }
+        Optional<RegisteredSchema> current;
         try {
-            return fetch(id, earlier);
+            current = api.schema(id);
         } catch (RegistryUnavailableException e) {
-            if (earlier.isEmpty()) {
+            if (fallback == null) {
                 throw e;
             }
             if (down == null) {
@@ -95,59 +131,77 @@ final class WriterSchemas {
             }
             Period next = startingNow(CONFIRM_INTERVAL);
             outage = next;
-            return Optional.of(remember(id, earlier.get(), next));
+            return Optional.of(remember(id, fallback, next));
         }
-    }
-
-    private Optional<Decoder> fetch(int id, Optional<RegisteredSchema> earlier) throws RegistryUnavailableException {
-        Optional<RegisteredSchema> current = api.schema(id);
         if (outage != null) {
             outage = null;
             LOG.info("The registry at {} answers again", api.url());
         }
-        if (current.isEmpty()) {
-            return earlier.map(schema -> remember(id, schema, startingNow(LOST_INTERVAL)));
+        if (current.isPresent()) {
+            return Optional.of(confirm(id, current.get(), earlier));
         }
-        if (!current.equals(earlier)) {
-            if (earlier.isPresent()) {
-                LOG.error(
-                        "The registry at {} now has another schema under the id {}, which is used from now on. Records"
-                                + " with that id from before the change, or from the {} s after it, may be decoded"
-                                + " wrongly. Restore the registry from a backup.",
-                        api.url(),
-                        id,
-                        CONFIRM_INTERVAL.toSeconds());
-            }
-            store.put(key(id), current.get().toJson());
+        if (reused.contains(id)) {
+            throw reusedId(id);
         }
-        return Optional.of(remember(id, current.get(), startingNow(CONFIRM_INTERVAL)));
+        return earlier == null ? Optional.empty() : Optional.of(remember(id, earlier, startingNow(LOST_INTERVAL)));
     }
 
-    private Decoder remember(int id, RegisteredSchema schema, Period believed) {
-        Known cached = cached(id);
-        Decoder decoder = cached != null && cached.schema().equals(schema) ? cached.decoder() : compile(id, schema);
-        cache(id, new Known(schema, decoder, believed));
-        return decoder;
+    String describeLack(int id) {
+        return "the registry at " + api.url() + " lacks the schema " + id + ", or one that it refers to";
+    }
+
+    private Decoder confirm(int id, RegisteredSchema schema, @Nullable Known earlier)
+            throws RegistryUnavailableException {
+        Known current = earlier != null && earlier.schema().equals(schema) ? earlier : compile(id, schema);
+        if (earlier != null && !earlier.fingerprint().equals(current.fingerprint())) {
+            reused.add(id);
+            throw reusedId(id);
+        }
+        reused.remove(id);
+        // Also makes up for a put that has failed.
+        store.put(key(id), schema.toJson());
+        return remember(id, current, startingNow(CONFIRM_INTERVAL));
+    }
+
+    private RegistryUnavailableException reusedId(int id) {
+        return new RegistryUnavailableException("the registry at " + api.url() + " has given the id " + id
+                + " to another schema; restore the registry, or seek past the older records and give"
+                + " contracts.registry.url another name of its host, because ids are remembered by address");
+    }
+
+    private @Nullable Known stored(int id, String key) {
+        return store.get(key)
+                .flatMap(RegisteredSchema::fromJson)
+                .map(schema -> compile(id, schema))
+                .orElse(null);
+    }
+
+    private Decoder remember(int id, Known entry, Period believed) {
+        cache(id, new Known(entry.schema(), entry.fingerprint(), entry.decoder(), believed));
+        return entry.decoder();
     }
 
     /** Asking again would give the same schema, so an unusable one makes its records unreadable and is no outage. */
-    private Decoder compile(int id, RegisteredSchema schema) {
+    private Known compile(int id, RegisteredSchema schema) {
+        Period never = startingNow(Duration.ZERO);
         try {
             Compiled compiled = schema.compile(formats);
-            return compiled::decode;
+            Decoder decoder = (body, hasDeclaredNames) ->
+                    hasDeclaredNames ? compiled.decodeWithDeclaredNames(body) : compiled.decode(body);
+            return new Known(schema, compiled.fingerprint(), decoder, never);
         } catch (InvalidContractException e) {
             Decoded unreadable =
                     Decoded.unreadable("the schema " + id + " cannot be used: " + String.join("; ", e.problems()));
-            return body -> unreadable;
+            return new Known(schema, Fingerprints.of(schema.toJson()), (body, hasDeclaredNames) -> unreadable, never);
         }
     }
 
-    private synchronized @Nullable Known cached(int id) {
-        return known.get(id);
+    private synchronized @Nullable Known cached(Object key) {
+        return known.get(key);
     }
 
-    private synchronized void cache(int id, Known entry) {
-        Known replaced = known.put(id, entry);
+    private synchronized void cache(Object key, Known entry) {
+        Known replaced = known.put(key, entry);
         totalSize += entry.schema().size()
                 - (replaced == null ? 0 : replaced.schema().size());
         Iterator<Known> eldest = known.values().iterator();

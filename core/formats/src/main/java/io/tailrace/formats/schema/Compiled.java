@@ -20,6 +20,11 @@ public interface Compiled {
     /** Turns what follows the schema id into JSON. Accepts any bytes, and never throws. */
     Decoded decode(Bytes body);
 
+    /** Like {@link #decode}, for a payload that {@linkplain Checked#hasDeclaredNames had the declared names}. */
+    default Decoded decodeWithDeclaredNames(Bytes body) {
+        return decode(body);
+    }
+
     /** In the syntax of {@code redact.events}, such as {@code $."cards"[*]."number"}. */
     List<String> secretPaths();
 

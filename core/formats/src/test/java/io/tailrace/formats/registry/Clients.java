@@ -67,7 +67,11 @@ final class Clients implements SchemaStore {
 
     /** Returns the JSON, or why there is none. */
     static String decode(Registry registry, Bytes framed) throws RegistryUnavailableException {
-        Decoded decoded = registry.decode(framed, false);
+        return decode(registry, framed, "");
+    }
+
+    static String decode(Registry registry, Bytes framed, String label) throws RegistryUnavailableException {
+        Decoded decoded = registry.decode(framed, label);
         Bytes json = decoded.json();
         return json == null ? decoded.problem() : json.utf8();
     }

@@ -81,10 +81,13 @@ class RealRegistryTest {
         assertThat(registry.confirms(id, avro("other", "int"))).isFalse();
         assertThat(decode(registry, encode(id, order, PAYLOAD))).isEqualTo(PAYLOAD);
 
+        assertThat(decode(registry, encode(id, order, PAYLOAD), order.fingerprint()))
+                .isEqualTo(PAYLOAD);
+
         server.beginOutage();
         Registry restarted = clients.of(server.url());
         assertThat(decode(restarted, encode(id, order, PAYLOAD))).isEqualTo(PAYLOAD);
-        assertThatThrownBy(() -> restarted.decode(encode(id + 1, order, PAYLOAD), false))
+        assertThatThrownBy(() -> restarted.decode(encode(id + 1, order, PAYLOAD), ""))
                 .isInstanceOf(RegistryUnavailableException.class);
         assertThatThrownBy(() -> restarted.confirms(id, order)).isInstanceOf(RegistryUnavailableException.class);
     }
@@ -137,7 +140,7 @@ class RealRegistryTest {
         Bytes value = encode(1_000_000, avro("id", "int"), "{\"id\":1}");
 
         assertThat(decode(registry, value)).contains("lacks the schema 1000000");
-        assertThatThrownBy(() -> registry.decode(value, true)).isInstanceOf(RegistryUnavailableException.class);
+        assertThatThrownBy(() -> registry.decode(value, "f0")).isInstanceOf(RegistryUnavailableException.class);
     }
 
     /** Runs first, so that its schema has the id that the emptied registry gives out first. */
@@ -159,7 +162,10 @@ class RealRegistryTest {
         clients.pass(Duration.ofSeconds(1));
 
         assertThat(registry.confirms(id, order)).isFalse();
-        assertThat(decode(registry, encode(id, payment, "{\"cents\":5}"))).isEqualTo("{\"cents\":5}");
+        Bytes paid = encode(id, payment, "{\"cents\":5}");
+        assertThatThrownBy(() -> decode(registry, paid)).hasMessageContaining("to another schema");
+        assertThatThrownBy(() -> decode(registry, paid, order.fingerprint())).hasMessageContaining("another schema");
+        assertThat(decode(registry, paid, payment.fingerprint())).isEqualTo("{\"cents\":5}");
     }
 
     private static Contract order(String ending, Map<String, String> all) throws InvalidContractException {

@@ -2,6 +2,7 @@ package io.tailrace.formats.registry;
 
 import static io.tailrace.formats.registry.Clients.avro;
 import static io.tailrace.formats.registry.Clients.avsc;
+import static io.tailrace.formats.registry.Clients.contract;
 import static io.tailrace.formats.registry.Clients.decode;
 import static io.tailrace.formats.registry.Clients.encode;
 import static io.tailrace.formats.registry.Clients.settings;
@@ -73,7 +74,7 @@ class RegistryAnswersTest {
                 .hasMessageContaining(problem)
                 .hasMessageNotContaining("hunter2");
         assertThatThrownBy(() -> registry.find("orders", order)).isInstanceOf(RegistryUnavailableException.class);
-        assertThatThrownBy(() -> registry.decode(value, false)).isInstanceOf(RegistryUnavailableException.class);
+        assertThatThrownBy(() -> registry.decode(value, "")).isInstanceOf(RegistryUnavailableException.class);
     }
 
     @Test
@@ -158,7 +159,7 @@ class RegistryAnswersTest {
     void aSchemaThatCannotBeUsedMakesItsRecordsUnreadable() throws Exception {
         gateway.answer(200, "{\"schemaType\":\"XML\",\"schema\":\"<a/>\"}");
 
-        assertThat(registry.decode(value, true).problem()).startsWith("the schema 7 cannot be used");
+        assertThat(registry.decode(value, "").problem()).startsWith("the schema 7 cannot be used");
         assertThat(registry.confirms(7, order)).isFalse();
     }
 
@@ -182,10 +183,59 @@ class RegistryAnswersTest {
         assertThat(decode(registry, value)).isEqualTo("{\"id\":4711}");
         assertThat(gateway.requests()).hasSize(1);
         clients.pass(Duration.ofSeconds(1));
-        assertThat(decode(registry, value)).isEqualTo("{\"cents\":4711}");
+        assertThatThrownBy(() -> decode(registry, value)).hasMessageContaining("the id 7 to another schema");
+        assertThatThrownBy(() -> decode(clients.of(gateway.url()), value))
+                .hasMessageContaining("the id 7 to another schema");
+    }
 
-        gateway.answer(200, schema("count"));
-        assertThat(decode(clients.of(gateway.url()), value)).isEqualTo("{\"count\":4711}");
+    @Test
+    void aReusedIdIsRefusedUntilTheRegistryIsRestored() throws Exception {
+        gateway.answer(200, schema("id"));
+        decode(registry, value);
+        clients.pass(Duration.ofSeconds(30));
+
+        gateway.answer(200, schema("cents"));
+        assertThatThrownBy(() -> decode(registry, value)).isInstanceOf(RegistryUnavailableException.class);
+        gateway.answer(503, "");
+        assertThatThrownBy(() -> decode(registry, value)).isInstanceOf(RegistryUnavailableException.class);
+        gateway.answer(404, NO_SCHEMA);
+        assertThatThrownBy(() -> decode(registry, value)).isInstanceOf(RegistryUnavailableException.class);
+
+        gateway.answer(200, schema("id").replace(",", ", "));
+        assertThat(decode(registry, value)).isEqualTo("{\"id\":4711}");
+    }
+
+    @Test
+    void aRoutersRecordIsReadOnlyWithTheSchemaThatWroteIt() throws Exception {
+        String payment = avro("cents", "int").fingerprint();
+        String neverSeen = avro("count", "int").fingerprint();
+        gateway.answer(200, schema("id"));
+        assertThat(decode(registry, value, order.fingerprint())).isEqualTo("{\"id\":4711}");
+
+        gateway.answer(200, schema("cents"));
+        assertThat(decode(registry, value, payment)).isEqualTo("{\"cents\":4711}");
+        assertThatThrownBy(() -> decode(registry, value, neverSeen))
+                .isInstanceOf(RegistryUnavailableException.class)
+                .hasMessageContaining("than the sender used");
+
+        gateway.answer(503, "");
+        Registry restarted = clients.of(gateway.url());
+        assertThat(decode(restarted, value, order.fingerprint())).isEqualTo("{\"id\":4711}");
+        assertThat(decode(restarted, value, payment + " a-later-word")).isEqualTo("{\"cents\":4711}");
+        assertThat(gateway.requests()).hasSize(3);
+    }
+
+    /** A receiver compares its own with those that senders of other releases have written. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            .avsc        | {"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]} | e4aedf07642f7436
+            .proto       | syntax = "proto3"; message Order { int32 id = 1; }                     | 91b8248cdd284d86
+            .schema.json | {"type":"object"}                                                      | 97f7948e61772daf
+            """)
+    void fingerprintsNeverChange(String ending, String text, String beginning) throws Exception {
+        String file = "order.v1" + ending;
+
+        assertThat(contract(file, Map.of(file, text)).fingerprint()).startsWith(beginning);
     }
 
     @Test

@@ -128,7 +128,7 @@ public final class SimulatedContracts implements Registry, SchemaStore {
     }
 
     @Override
-    public Decoded decode(Bytes framed, boolean isTrusted) {
+    public Decoded decode(Bytes framed, String label) {
         throw new AssertionError("a router does not decode");
     }
 

@@ -35,7 +35,7 @@ class ReceivedDebeziumRecordsTest {
     private final InboundDecoder decoder = new InboundDecoder(
             new InboundConfig("shop", List.of("orders"), "sales.{eventType}", false, InboundConfig.Encoding.PLAIN),
             "billing/billing",
-            (framed, isTrusted) -> Decoded.unreadable("no registry"));
+            (framed, label) -> Decoded.unreadable("no registry"));
 
     @Test
     void everyChoiceOfConvertersGivesTheSameEvent() throws Exception {
