@@ -33,22 +33,25 @@ final class ProtoDecoder {
     private static final JsonFactory JSON = new JsonFactory();
 
     private final MessageTypes types;
+    private final boolean hasDeclaredNames;
     private final JsonGenerator out;
     private final WireFields wire = new WireFields();
     private int values;
 
-    private ProtoDecoder(MessageTypes types, JsonGenerator out) {
+    private ProtoDecoder(MessageTypes types, boolean hasDeclaredNames, JsonGenerator out) {
         this.types = types;
+        this.hasDeclaredNames = hasDeclaredNames;
         this.out = out;
     }
 
-    static Decoded decode(FileDescriptor file, MessageTypes types, Bytes body) {
+    static Decoded decode(FileDescriptor file, MessageTypes types, Bytes body, boolean hasDeclaredNames) {
         BoundedOutput json = new BoundedOutput();
         try (JsonGenerator out = JSON.createGenerator(json)) {
             ByteString bytes = UnsafeByteOperations.unsafeWrap(body.array());
             CodedInputStream indexes = bytes.newCodedInput();
             Descriptor type = indexed(file, indexes);
-            new ProtoDecoder(types, out).message(type, List.of(bytes.substring(indexes.getTotalBytesRead())));
+            new ProtoDecoder(types, hasDeclaredNames, out)
+                    .message(type, List.of(bytes.substring(indexes.getTotalBytesRead())));
         } catch (UnreadableException e) {
             return Decoded.unreadable("the Protobuf value does not fit its schema or the limits: " + e.getMessage());
         } catch (IOException e) {
@@ -109,7 +112,7 @@ final class ProtoDecoder {
             }
         }
         for (Map.Entry<FieldDescriptor, List<Object>> field : fields.entrySet()) {
-            out.writeFieldName(shape.nameOf(field.getKey()));
+            out.writeFieldName(hasDeclaredNames ? field.getKey().getName() : shape.nameOf(field.getKey()));
             field(field.getKey(), field.getValue());
         }
     }

@@ -43,6 +43,8 @@ final class ProtoEncoder {
     private final Walk walk = new Walk();
     private final WireBuffer out = new WireBuffer();
     private int depth;
+    private boolean hasDeclaredNames;
+    private boolean hasJsonNames;
 
     private record Member(FieldDescriptor field, String name, JsonNode value) {}
 
@@ -59,7 +61,9 @@ final class ProtoEncoder {
         }
         out.varint(CodedOutputStream.encodeZigZag64(type.getIndex()));
         message(type, payload);
-        return walk.count() == 0 ? Checked.fits(Bytes.of(out.toArray())) : Checked.violates(walk.violations());
+        return walk.count() == 0
+                ? Checked.fits(Bytes.of(out.toArray()), hasDeclaredNames)
+                : Checked.violates(walk.violations());
     }
 
     private void message(Descriptor type, JsonNode node) {
@@ -93,6 +97,7 @@ final class ProtoEncoder {
                 if (oneOf != null && !chosen.add(oneOf)) {
                     walk.expected("only one field of oneof " + oneOf.getName());
                 }
+                checkSpelling(shape, member);
                 field(field, member.value());
             }
             walk.leave();
@@ -105,6 +110,24 @@ final class ProtoEncoder {
                 walk.expected("a value, because the field is required");
                 walk.leave();
             }
+        }
+    }
+
+    /** A receiver restores one spelling for all fields. Its handler would silently miss a field that had the other. */
+    private void checkSpelling(Shape shape, Member member) {
+        String declared = member.field().getName();
+        String json = shape.nameOf(member.field());
+        if (declared.equals(json)) {
+            return;
+        }
+        boolean isDeclared = member.name().equals(declared);
+        if (isDeclared && hasJsonNames) {
+            walk.expected("the name " + json + ", because other fields have their JSON names");
+        } else if (!isDeclared && hasDeclaredNames) {
+            walk.expected("the name " + declared + ", because other fields have their declared names");
+        } else {
+            hasDeclaredNames = isDeclared;
+            hasJsonNames = !isDeclared;
         }
     }
 

@@ -46,7 +46,12 @@ final class ProtoSchema implements Compiled {
 
     @Override
     public Decoded decode(Bytes body) {
-        return ProtoDecoder.decode(file, types, body);
+        return ProtoDecoder.decode(file, types, body, false);
+    }
+
+    @Override
+    public Decoded decodeWithDeclaredNames(Bytes body) {
+        return ProtoDecoder.decode(file, types, body, true);
     }
 
     @Override

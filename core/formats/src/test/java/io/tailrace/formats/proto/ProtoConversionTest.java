@@ -49,6 +49,8 @@ class ProtoConversionTest {
             {"id": 1} trailing                         | $: expected
             {"userName": 4711}                         | $.userName: expected string
             {"userName": "a", "user_name": null}       | $.user_name: expected only one of user_name and userName
+            {"userName": "a", "next": {"user_name": "b"}} | $.next.user_name: expected the name userName
+            {"user_name": "a", "next": {"userName": "b"}} | $.next.userName: expected the name user_name
             {"idd": 4711}                              | $.idd: expected no such field
             [4711]                                     | $: expected an object
             {"id": 2147483648}                         | $.id: expected int32

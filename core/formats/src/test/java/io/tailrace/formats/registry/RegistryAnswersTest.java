@@ -11,9 +11,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.format.Checked;
 import io.tailrace.contract.format.Contract;
 import io.tailrace.contract.format.Registry;
 import io.tailrace.contract.format.RegistryUnavailableException;
+import io.tailrace.contract.format.SchemaLabel;
 import io.tailrace.contract.record.Bytes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -223,6 +225,18 @@ class RegistryAnswersTest {
         assertThat(decode(restarted, value, order.fingerprint())).isEqualTo("{\"id\":4711}");
         assertThat(decode(restarted, value, payment + " a-later-word")).isEqualTo("{\"cents\":4711}");
         assertThat(gateway.requests()).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"order_id\":1,\"next\":{\"order_id\":2}}", "{\"orderId\":1,\"next\":{\"orderId\":2}}"})
+    void protobufFieldsArriveAsTheyWereSpelt(String json) throws Exception {
+        String text = "syntax = \"proto3\"; message Order { int32 order_id = 1; Order next = 2; }";
+        Contract proto = contract("order.v1.proto", Map.of("order.v1.proto", text));
+        gateway.answer(200, "{\"schemaType\":\"PROTOBUF\",\"schema\":" + TextNode.valueOf(text) + "}");
+        Checked checked = proto.check(Bytes.utf8(json));
+        SchemaLabel label = new SchemaLabel(proto.fingerprint(), checked.hasDeclaredNames());
+
+        assertThat(decode(registry, encode(7, proto, json), label.text())).isEqualTo(json);
     }
 
     /** A receiver compares its own with those that senders of other releases have written. */
