@@ -288,7 +288,10 @@ class InboundDecoderTest {
     @Test
     void decodesLabelledValuesAndAllOfARegistryTopic() throws Exception {
         String[] label = {
-            "tailrace-seq=1:5", "content-type=application/avro", "tailrace-encoded=application/json", "tailrace-schema=f0"
+            "tailrace-seq=1:5",
+            "content-type=application/avro",
+            "tailrace-encoded=application/json",
+            "tailrace-schema=f0"
         };
         ReceivedRow labelled = row(binary(new byte[1], label));
         assertThat(labelled.payload()).isEqualTo(Bytes.utf8("{\"label\":\"f0\"}"));
