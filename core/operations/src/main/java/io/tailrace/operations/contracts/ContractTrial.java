@@ -114,7 +114,8 @@ public final class ContractTrial {
             contracts
                     .check(name, version, contentType, payload)
                     .ifPresent(checked -> count(uncovered, name, version, checked, id));
-        } else if (isEncoded.test(name, version)) {
+        } else if (payload != null && isEncoded.test(name, version)) {
+            // A tombstone needs no schema.
             count(
                     uncovered,
                     name,

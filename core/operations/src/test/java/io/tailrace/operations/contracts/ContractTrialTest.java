@@ -84,6 +84,7 @@ class ContractTrialTest {
         add(trial, event("sales.paid").with(HeaderName.KIND, "control"), BREAKS);
         add(trial, event("sales.paid.v1").with(HeaderName.CE_EVENTVERSION, "2"), BREAKS);
         trial.add(event("sales.paid").with(PayloadForm.OMITTED), null, Instant.EPOCH);
+        trial.add(event("sales.deleted").with(PayloadForm.NULL), null, Instant.EPOCH);
         ContractReport report = trial.report(true);
 
         assertThat(List.of(report.checked(), report.omitted())).containsExactly(0L, 1L);
