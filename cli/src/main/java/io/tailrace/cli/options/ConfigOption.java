@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -94,12 +95,28 @@ public class ConfigOption {
         return select(ConfigFile.read(file()));
     }
 
-    /** Like {@link #read}, for a verb that brings its own contracts and shows no payload. */
-    public final TailraceConfig readWithoutContracts() {
-        TailraceConfig all =
-                ConfigFile.read(file().toString(), ConfigFile.readText(file()), root -> root.remove("contracts"));
+    /**
+     * Like {@link #read}, for a verb that brings its own contracts, shows no payload and does not use the registry.
+     *
+     * @param directory stands in for the configured one; without it, no topic counts as encoded
+     */
+    public final TailraceConfig readWithContracts(Optional<Path> directory) {
+        String text = ConfigFile.readText(file());
+        TailraceConfig all = ConfigFile.read(file().toString(), text, root -> replaceContracts(root, directory));
         ReloadingCredentials.allowConfiguredOAuth(all.kafka());
         return select(all);
+    }
+
+    /** Keeps only the encoded topics, because a build may lack the registry's address and credentials. */
+    private static void replaceContracts(Map<String, Object> root, Optional<Path> directory) {
+        Object section = root.remove("contracts");
+        Object registry = section instanceof Map<?, ?> contracts ? contracts.get("registry") : null;
+        Object topics = registry instanceof Map<?, ?> keys ? keys.get("topics") : null;
+        if (topics != null && directory.isPresent()) {
+            String path = directory.get().toAbsolutePath().toString().replace("${", "$${");
+            Map<String, Object> unused = Map.of("url", "https://unused.invalid", "topics", topics);
+            root.put("contracts", Map.of("directory", path, "registry", unused));
+        }
     }
 
     private TailraceConfig select(TailraceConfig all) {

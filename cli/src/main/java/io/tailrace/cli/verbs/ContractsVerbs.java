@@ -26,6 +26,7 @@ import io.tailrace.operations.contracts.ContractTrial;
 import io.tailrace.router.routing.Route;
 import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.runtime.config.InvalidConfigException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
@@ -33,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -91,13 +93,19 @@ public final class ContractsVerbs extends Verb.Group {
                     printer.printValid(selection.contracts());
                     return ExitCodes.OK;
                 }
-                ContractReport report = scan(loaded == null ? config.readWithoutContracts() : loaded, selection, since);
+                TailraceConfig settings = loaded == null ? config.readWithContracts(onlyDirectory()) : loaded;
+                ContractReport report = scan(settings, selection, since);
                 printer.print(report, since);
                 return report.passes() ? ExitCodes.OK : ExitCodes.FAILED;
             } catch (InvalidContractException e) {
                 printer.printInvalid(e.problems());
                 return ExitCodes.FAILED;
             }
+        }
+
+        /** Only a whole set of contracts can show that an event lacks one. */
+        private Optional<Path> onlyDirectory() {
+            return files.size() == 1 && Files.isDirectory(files.get(0)) ? Optional.of(files.get(0)) : Optional.empty();
         }
 
         /** An invalid contract is this verb's finding, and not a reason to refuse. */

@@ -68,6 +68,17 @@ class ContractsVerbsTest {
         assertThat(proposed.out() + proposed.err())
                 .contains("tried on those of version 1", "$.cents: expected", "bad", "Checked 2 events")
                 .doesNotContain("hidden");
+
+        // A directory stands in for the configured one, so it must cover the encoded topics.
+        Path others = Files.createDirectory(directory.resolve("others"));
+        Files.writeString(others.resolve("stock.counted.v1.schema.json"), "{}");
+        config(stack, """
+                contracts: {directory: /only/in/production, registry: {url: '${ONLY_IN_PRODUCTION}', topics: [avro]}}
+                router: {routes: {rules: [{pattern: sales.*, topic: avro}]}}
+                """);
+        CliResult lacking = tailrace("contracts", "check", "--since", "1d", config, others.toString(), "-o", "json");
+        assertThat(json(ExitCodes.FAILED, lacking).get("failures").findValuesAsText("expected"))
+                .containsExactly("a contract, because its topic is encoded");
     }
 
     @Test
