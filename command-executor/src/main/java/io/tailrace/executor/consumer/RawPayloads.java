@@ -48,8 +48,10 @@ final class RawPayloads implements AutoCloseable {
     /** The entry of a spare payload, with its id. */
     private static final int OVERHEAD_BYTES = 200;
 
-    /** Reading this many offsets costs about as much as the fetch that a seek discards. */
-    private static final long MAX_GAP = 1_000;
+    private static final int FETCH_BYTES = 256 << 10;
+
+    /** Stands for a record's headers. */
+    private static final int MIN_RECORD_BYTES = 256;
 
     /** The consumer and the spare payloads, which may be secret, are dropped after this time without use. */
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
@@ -61,7 +63,7 @@ final class RawPayloads implements AutoCloseable {
             ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
             1,
             ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
-            256 << 10,
+            FETCH_BYTES,
             ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG,
             Math.toIntExact(TIMEOUT.toMillis()),
             ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG,
@@ -94,6 +96,10 @@ final class RawPayloads implements AutoCloseable {
     private final Map<Location, Payload> spare = new LinkedHashMap<>();
 
     private long spareBytes;
+
+    /** A moving average of the raw records. */
+    private long recordBytes = MIN_RECORD_BYTES;
+
     private @Nullable TopicScanner scanner;
     private Deadline idleEnd = Deadline.after(MAX_IDLE);
 
@@ -167,16 +173,18 @@ final class RawPayloads implements AutoCloseable {
         void run() {
             ScanLimit limit = ScanLimit.total(TIMEOUT);
             while (!missing.isEmpty() && bytes < MAX_BYTES) {
+                // Reading this many offsets costs about as much as the fetch that a seek discards.
+                long maxGap = Math.max(1, FETCH_BYTES / recordBytes);
                 Map<TopicPartition, Long> from = new HashMap<>();
                 Map<TopicPartition, Long> ends = new HashMap<>();
                 missing.forEach((partition, offsets) -> {
                     from.put(new TopicPartition(topic, partition), offsets.first());
-                    ends.put(new TopicPartition(topic, partition), endOfRun(offsets));
+                    ends.put(new TopicPartition(topic, partition), endOfRun(offsets, maxGap));
                 });
                 if (scanner == null) {
                     scanner = new TopicScanner(kafka, SETTINGS);
                 }
-                if (!scanner.readOn(from, ends, MAX_GAP, limit, any -> bytes >= MAX_BYTES, this::onRawRecord)
+                if (!scanner.readOn(from, ends, maxGap, limit, any -> bytes >= MAX_BYTES, this::onRawRecord)
                         .timedOut()
                         .isEmpty()) {
                     return;
@@ -189,6 +197,8 @@ final class RawPayloads implements AutoCloseable {
         }
 
         private void onRawRecord(ConsumerRecord<byte[], byte[]> raw) {
+            long size = (long) MIN_RECORD_BYTES + Math.max(0, raw.serializedValueSize());
+            recordBytes += (size - recordBytes) / 8;
             TreeSet<Long> offsets = missing.get(raw.partition());
             boolean isWanted = offsets != null && offsets.remove(raw.offset());
             if (raw.value() == null || !(isWanted || isSubscribed.test(raw))) {
@@ -214,10 +224,10 @@ final class RawPayloads implements AutoCloseable {
         }
     }
 
-    private static long endOfRun(NavigableSet<Long> offsets) {
+    private static long endOfRun(NavigableSet<Long> offsets, long maxGap) {
         long last = offsets.first();
         for (long offset : offsets) {
-            if (offset - last > MAX_GAP) {
+            if (offset - last > maxGap) {
                 break;
             }
             last = offset;

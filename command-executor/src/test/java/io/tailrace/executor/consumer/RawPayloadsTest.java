@@ -18,6 +18,7 @@ import io.tailrace.testkit.Stack;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -64,12 +65,37 @@ class RawPayloadsTest {
         }
     }
 
+    @Test
+    void seeksOverLargeRecordsInsteadOfReadingThem(Stack stack) throws Exception {
+        String topic = stack.createTopic("raw", 1);
+        KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
+        byte[] large = new byte[100_000];
+        new Random(1).nextBytes(large);
+        try (var producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
+            for (int offset = 0; offset <= 100; offset++) {
+                var headers = KafkaHeaders.toKafka(headers(0, offset));
+                var record = new ProducerRecord<>(topic, 0, new byte[1], large, headers);
+                producer.send(record).get();
+            }
+        }
+        AtomicInteger passed = new AtomicInteger();
+        try (RawPayloads payloads = new RawPayloads(kafka, topic, raw -> passed.incrementAndGet() < 0)) {
+            awaitRestored(payloads, List.of(encoded(0, 0)));
+            awaitRestored(payloads, List.of(encoded(0, 50), encoded(0, 100)));
+        }
+        assertThat(passed).hasValueLessThan(50);
+    }
+
     /** On a busy machine a search may run out of time. */
-    private static void assertFound(RawPayloads payloads, List<Encoded> wanted) {
-        List<ConsumerRecord<byte[], byte[]>> restored = await().pollInSameThread()
+    private static List<ConsumerRecord<byte[], byte[]>> awaitRestored(RawPayloads payloads, List<Encoded> wanted) {
+        return await().pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> payloads.restore(wanted), all -> all.stream().allMatch(each -> each.value() != null));
+    }
+
+    private static void assertFound(RawPayloads payloads, List<Encoded> wanted) {
+        List<ConsumerRecord<byte[], byte[]>> restored = awaitRestored(payloads, wanted);
         assertThat(restored)
                 .extracting(record -> Bytes.of(record.value()).utf8())
                 .containsExactlyElementsOf(wanted.stream()
