@@ -35,14 +35,6 @@ public final class InboundTopics {
         this.database = database;
     }
 
-    /** Returns the configured topics that the receiver refuses to read, without asking Kafka. */
-    public List<String> refused() {
-        return readPositions().entrySet().stream()
-                .filter(each -> refusal(each.getValue()).isPresent())
-                .map(Map.Entry::getKey)
-                .toList();
-    }
-
     /**
      * Returns every configured topic.
      *

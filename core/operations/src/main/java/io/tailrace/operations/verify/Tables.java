@@ -269,6 +269,19 @@ final class Tables {
         }
     }
 
+    /** The configured topics of other services that the receiver refuses to read. */
+    List<String> refusedTopics() throws SQLException {
+        String table = config.source().tables().qualified("inbound_position");
+        List<InboundConfig> inbounds = InboundConfig.of(config);
+        if (inbounds.isEmpty() || !exists(table)) {
+            return List.of();
+        }
+        String sql = "SELECT DISTINCT topic FROM " + table + " WHERE refusal IS NOT NULL ORDER BY 1";
+        return query(sql, row -> row.getString(1)).stream()
+                .filter(topic -> inbounds.stream().anyMatch(in -> in.topics().contains(topic)))
+                .toList();
+    }
+
     Duration slotTimeout(Duration patience) throws SQLException {
         return StandbyNames.slotTimeout(connection, config, patience);
     }
@@ -321,9 +334,12 @@ final class Tables {
     /** The schema of release 0.1.0 has no insert times. */
     private Optional<String> insertTimes() throws SQLException {
         String view = config.source().tables().qualified("event_insert_time");
-        boolean exists = query("SELECT to_regclass(?) IS NOT NULL", row -> row.getBoolean(1), view)
+        return exists(view) ? Optional.of(view) : Optional.empty();
+    }
+
+    private boolean exists(String relation) throws SQLException {
+        return query("SELECT to_regclass(?) IS NOT NULL", row -> row.getBoolean(1), relation)
                 .get(0);
-        return exists ? Optional.of(view) : Optional.empty();
     }
 
     private static Fact toFact(ResultSet row, String channel, Look look) throws SQLException {

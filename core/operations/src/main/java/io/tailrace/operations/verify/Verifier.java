@@ -8,7 +8,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.Pace;
-import io.tailrace.operations.inbound.InboundTopics;
 import io.tailrace.operations.verify.VerifyReport.Gap;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;
@@ -209,15 +208,13 @@ public final class Verifier {
                                 .formatted(request.scanBytes() >> 20));
             }
             tables.movedTableProblems().forEach(problem -> tally.add(new Gap(problem, true)));
+            for (String topic : tables.refusedTopics()) {
+                String text = "the events of topic %s are not received, because it is refused. See: tailrace status";
+                tally.add(new Gap(text.formatted(topic), true));
+            }
             return new EngineWait(tables, config, progress).await(SETTLE_TIME, () -> false);
         });
         new MissedRows(config).report(look, tally);
-        new InboundTopics(config, database)
-                .refused()
-                .forEach(topic -> tally.add(new Gap(
-                        "the events of topic %s are not received, because it is refused. See: tailrace status"
-                                .formatted(topic),
-                        true)));
         // A row that the engine has not reached becomes a suspect. Only then is it worth waiting for the engine.
         TopicEvidence topics = judge(look, reader, destinations, Optional.empty(), tally);
         topics.foreignRecords()
