@@ -61,9 +61,10 @@ final class SwarmLedger {
                 THEN false ELSE nullif(owed, true) END
             WHERE id = ANY (string_to_array(?, ',')::uuid[])""".formatted(STORED);
 
+    /** A queued command can have the key of a received event, and stays owed. */
     private static final String SKIPPED = """
             UPDATE proof_swarm SET owed = nullif(owed, true), ordered = false
-             WHERE starts_with(key, ?) AND id NOT IN (SELECT id FROM tailrace.outbox)""";
+             WHERE starts_with(key, ?) AND channel <> 'commands' AND id NOT IN (SELECT id FROM tailrace.outbox)""";
 
     static final String COUNT_OPEN = "SELECT count(*)" + WITHOUT_EFFECT;
 
