@@ -60,7 +60,8 @@ final class ArchivedInstallation implements AutoCloseable {
             "tailrace.limit_share",
             "tailrace.limit_spent",
             "tailrace.limit_backlog",
-            "tailrace.limit_woken");
+            "tailrace.limit_woken",
+            "tailrace.inbound_position");
 
     private final Stack stack;
     private final Path directory;

@@ -36,6 +36,7 @@ class OldestLibrariesTest {
             "core/outbox-client",
             "core/kafka",
             "core/postgres",
+            "core/formats",
             "command-executor",
             "core/operations",
             "integrations/testing",
