@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.RegistryServer;
 import io.tailrace.testkit.Repository;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
@@ -52,6 +53,9 @@ class DocumentedCommandsTest {
 
     /** These verbs start servers or run until they are stopped. */
     private static final Pattern LONG_RUNNING = Pattern.compile("(run|console|dev|demo|prove)\\b");
+
+    /** These verbs need sections of the configuration that would change what the others find. */
+    private static final Pattern BETWEEN_SERVICES = Pattern.compile("(contracts|subscriptions seek)\\b");
 
     private static final Pattern VARIABLE = Pattern.compile("\"\\$([A-Z]+)\"");
 
@@ -120,6 +124,10 @@ class DocumentedCommandsTest {
                 .filter(command -> command.startsWith("engine recover"))
                 .toList();
         commands.removeAll(recoveries);
+        List<String> betweenServices = commands.stream()
+                .filter(command -> BETWEEN_SERVICES.matcher(command).lookingAt())
+                .toList();
+        commands.removeAll(betweenServices);
         try (ChildJvm parts = ChildJvm.of(Tailrace.class)
                 .heap("512m")
                 .arguments("run", "--config", config(stack))
@@ -135,6 +143,7 @@ class DocumentedCommandsTest {
             parts.terminate();
             parts.awaitExit(TIMEOUT);
         }
+        runBetweenServices(stack, betweenServices);
         await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .untilAsserted(
@@ -185,9 +194,30 @@ class DocumentedCommandsTest {
                 .contains("\"" + Tailrace.class.getName() + "\"");
     }
 
+    private void runBetweenServices(Stack stack, List<String> commands) throws IOException {
+        String sender = stack.createTopic("sender", 1);
+        Path contracts = Files.createDirectory(directory.resolve("contracts"));
+        Files.writeString(contracts.resolve("sales.paid.v1.avsc"), """
+                {"type": "record", "name": "Paid", "fields": [{"name": "cents", "type": "long"}]}""");
+        String registry = RegistryServer.shared().url().toString();
+        String sections = """
+                inbound: {shop: {topics: [%s]}}
+                contracts: {directory: '%s', registry: {url: '%s', topics: [%s.events.sales]}}
+                """.formatted(sender, contracts, registry, stack.namespace());
+        String common = Files.readString(Path.of(config(stack)));
+        Path file = Files.writeString(directory.resolve("between.yml"), common + sections);
+        for (String command : commands) {
+            run(file.toString(), command.replace("shop.events.sales", sender));
+        }
+    }
+
     private void run(Stack stack, String command) throws IOException {
+        run(config(stack), command);
+    }
+
+    private static void run(String config, String command) {
         List<String> line = splitArguments(command.replace("shop_app", "postgres"));
-        line.addAll(List.of("--config", config(stack)));
+        line.addAll(List.of("--config", config));
         var result = CliRunner.tailrace(line.toArray(String[]::new));
         assertThat(result.exitCode())
                 .as("%s%n%s%s", command, result.out(), result.err())
