@@ -589,6 +589,12 @@
         <artifactId>protobuf-java</artifactId>
         <version>${protobuf.version}</version>
       </dependency>
+      <!-- The version of okio; Wire declares an older one. -->
+      <dependency>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-stdlib</artifactId>
+        <version>2.1.21</version>
+      </dependency>
       <!-- The version of kafka_2.13; scala-logging declares an older one. -->
       <dependency>
         <groupId>org.scala-lang</groupId>
