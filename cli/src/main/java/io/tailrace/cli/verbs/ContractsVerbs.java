@@ -134,7 +134,7 @@ public final class ContractsVerbs extends Verb.Group {
             RoutingTable routes = routesOf(loaded);
             ContractsConfig contracts = ContractsConfig.of(loaded);
             ContractTrial trial = new ContractTrial(
-                    selection,
+                    selection.withSecrets(loaded.redact().secrets()),
                     (name, version) ->
                             destinations(routes, name, version).stream().anyMatch(contracts::encodes));
             return new ContractScan(loaded, config.sourceFilter(loaded), line -> {

@@ -4,6 +4,7 @@ import io.tailrace.broker.topic.TopicSchemaStore;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.format.Formats;
 import io.tailrace.contract.format.RegistrySettings;
 import io.tailrace.contract.format.SchemaStore;
@@ -34,11 +35,13 @@ public final class SchemaMonitor implements AutoCloseable {
             bug -> LOG.error("Checking the schema ids failed and is retried", bug));
 
     private final ContractsConfig contracts;
+    private final Contracts checked;
     private final @Nullable SchemaIds ids;
 
     /** Starts the thread. The registry is first asked when an event needs an id. */
     public SchemaMonitor(TailraceConfig config, RouterMetrics metrics, Clock clock) {
         this.contracts = ContractsConfig.of(config);
+        this.checked = contracts.contracts().withSecrets(config.redact().secrets());
         if (contracts.encodedTopics().isEmpty()) {
             this.ids = null;
             return;
@@ -57,11 +60,11 @@ public final class SchemaMonitor implements AutoCloseable {
     /** Returns the check of the configured contracts, which encodes with this monitor's ids. */
     public ContractCheck contractCheck() {
         if (ids != null) {
-            return new ContractCheck(contracts.contracts(), contracts::encodes, ids);
+            return new ContractCheck(checked, contracts::encodes, ids);
         }
-        return contracts.contracts().all().isEmpty()
+        return checked.all().isEmpty()
                 ? ContractCheck.NONE
-                : new ContractCheck(contracts.contracts(), topic -> false, SchemaLookup.NONE);
+                : new ContractCheck(checked, topic -> false, SchemaLookup.NONE);
     }
 
     /** Describes the schemas that rows wait for in one line; empty if there are none. */

@@ -3,6 +3,7 @@ package io.tailrace.contract.format;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.redact.Secrets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -17,12 +18,23 @@ public final class Contracts {
 
     private final List<Contract> all;
     private final Map<String, List<Contract>> byName;
+    private final Secrets secrets;
 
     public Contracts(List<Contract> contracts) {
+        this(contracts, Secrets.NONE);
+    }
+
+    private Contracts(List<Contract> contracts, Secrets secrets) {
+        this.secrets = secrets;
         all = contracts.stream()
                 .sorted(Comparator.comparing(Contract::name).thenComparingInt(Contract::version))
                 .toList();
         byName = all.stream().collect(Collectors.groupingBy(Contract::name));
+    }
+
+    /** Returns a copy whose violations also respect the secrets of the configuration. Use it where they are shown. */
+    public Contracts withSecrets(Secrets configured) {
+        return new Contracts(all, configured);
     }
 
     /** Returns the contracts by name, then by version. */
@@ -60,11 +72,25 @@ public final class Contracts {
         return Optional.of(check(contract.get(), contentType, payload));
     }
 
-    /** Checks a payload against one contract. */
-    public static Checked check(Contract contract, @Nullable String contentType, @Nullable Bytes payload) {
-        return payload == null || !SecretPaths.isJson(contentType)
-                ? Checked.violates(Violation.ROOT, "a JSON payload")
-                : contract.check(payload);
+    /** Checks a payload against one of the contracts. An unknown field is named only if the event has no secrets. */
+    public Checked check(Contract contract, @Nullable String contentType, @Nullable Bytes payload) {
+        if (payload == null || !SecretPaths.isJson(contentType)) {
+            return Checked.violates(Violation.ROOT, "a JSON payload");
+        }
+        Checked checked = contract.check(payload);
+        if (!checked.isViolated() || !hasSecrets(contract.name())) {
+            return checked;
+        }
+        return Checked.violates(checked.violations().stream()
+                .map(Violation::withoutUnknownName)
+                .distinct()
+                .toList());
+    }
+
+    private boolean hasSecrets(String name) {
+        return secrets.ofEvent(name).arePartOfThePayload()
+                || byName.getOrDefault(name, List.of()).stream()
+                        .anyMatch(each -> !each.secretPaths().isEmpty());
     }
 
     private List<Contract> versionsOf(RowName name) {

@@ -11,6 +11,16 @@ public record Violation(String path, String expected) {
     /** The path of the whole payload. */
     public static final String ROOT = "$";
 
+    /** What is expected of a field that the schema lacks. Its name ends the path, and is an identifier or {@code *}. */
+    public static final String NO_SUCH_FIELD = "no such field";
+
+    /** The name of an unknown field comes from the payload, so it may be part of a secret. */
+    Violation withoutUnknownName() {
+        return expected.equals(NO_SUCH_FIELD)
+                ? new Violation(path.substring(0, path.lastIndexOf('.') + 1) + "*", expected)
+                : this;
+    }
+
     @Override
     public String toString() {
         return path + ": expected " + expected;

@@ -60,7 +60,7 @@ public final class Walk {
     /** Records a field of the present object that the schema lacks. It is named only if it cannot be a secret. */
     public void unknownField(String name, boolean schemaHasSecrets) {
         push(!schemaHasSecrets && IDENTIFIER.matcher(name).matches() ? name : null, FIELD);
-        expected("no such field");
+        expected(Violation.NO_SUCH_FIELD);
         leave();
     }
 

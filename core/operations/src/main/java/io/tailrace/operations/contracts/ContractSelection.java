@@ -5,6 +5,7 @@ import io.tailrace.contract.format.ContractFiles;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.Secrets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -31,6 +32,11 @@ public record ContractSelection(Contracts contracts, Set<String> wholeNames) {
 
     public ContractSelection {
         wholeNames = Set.copyOf(wholeNames);
+    }
+
+    /** See {@link Contracts#withSecrets}. */
+    public ContractSelection withSecrets(Secrets configured) {
+        return new ContractSelection(contracts.withSecrets(configured), wholeNames);
     }
 
     /** Selects the contracts of a directory. */

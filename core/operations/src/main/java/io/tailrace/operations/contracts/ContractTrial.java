@@ -108,7 +108,7 @@ public final class ContractTrial {
             // Only the rows of the highest version up to the contract's own count, and they may come in any order.
             if (version <= contract.version() && version >= tally.rowVersion) {
                 restartFor(version, tally);
-                count(tally, name, contract.version(), Contracts.check(contract, contentType, payload), id);
+                count(tally, name, contract.version(), contracts.check(contract, contentType, payload), id);
             }
         } else if (selection.wholeNames().contains(name.unversioned())) {
             contracts

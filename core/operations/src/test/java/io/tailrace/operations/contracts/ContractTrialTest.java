@@ -11,6 +11,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.contracts.ContractReport.Failure;
 import io.tailrace.operations.contracts.ContractReport.Tried;
 import java.time.Instant;
@@ -20,6 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ContractTrialTest {
     private static final String FITS = "{\"prices\": [1]}";
@@ -102,6 +105,31 @@ class ContractTrialTest {
         assertThat(report.failures()).hasSize(ContractTrial.MAX_FAILURES);
         assertThat(report.hasMoreFailures()).isTrue();
         assertThat(report.violating()).isEqualTo(ContractTrial.MAX_FAILURES + 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            schema.json | {"additionalProperties": false}
+            avsc        | {"type": "record", "name": "Paid", "fields": []}
+            proto       | syntax = "proto3"; message Paid {}
+            """)
+    void namesAnUnknownFieldOnlyIfTheEventHasNoSecretsAnywhere(String ending, String schema) throws Exception {
+        String file = "sales.paid.v1." + ending;
+        Contracts alone = ContractFiles.compile(Map.of(file, Bytes.utf8(schema)));
+        Bytes secret = Bytes.utf8("{\"properties\": {\"pins\": {\"x-secret\": true}}}");
+        Contracts both = ContractFiles.compile(Map.of(file, Bytes.utf8(schema), "sales.paid.v2.schema.json", secret));
+
+        assertThat(unknownPaths(alone, "stock.*")).containsExactly("$.hunter2");
+        assertThat(unknownPaths(alone, "sales.*")).containsExactly("$.*");
+        assertThat(unknownPaths(both, "stock.*")).containsExactly("$.*");
+    }
+
+    private List<String> unknownPaths(Contracts contracts, String namesWithSecrets) {
+        Secrets secrets = Secrets.of(Map.of(namesWithSecrets, List.of("pins")), Map.of());
+        ContractSelection selection = ContractSelection.whole(contracts).withSecrets(secrets);
+        ContractTrial trial = new ContractTrial(selection, (name, version) -> false);
+        add(trial, event("sales.paid"), "{\"hunter2\": 1}");
+        return trial.report(true).failures().stream().map(Failure::path).toList();
     }
 
     private static Contracts version(int version) throws InvalidContractException {
