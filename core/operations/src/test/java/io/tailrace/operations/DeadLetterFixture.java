@@ -45,7 +45,12 @@ public final class DeadLetterFixture {
 
     public static TailraceConfig config(
             String namespace, String bootstrapServers, String host, int port, String database, int partitions) {
-        Map<String, Object> tree = Map.of(
+        return ConfigReader.readOrThrow(tree(namespace, bootstrapServers, host, port, database, partitions));
+    }
+
+    public static Map<String, Object> tree(
+            String namespace, String bootstrapServers, String host, int port, String database, int partitions) {
+        return Map.of(
                 "namespace",
                 namespace,
                 "source",
@@ -69,7 +74,6 @@ public final class DeadLetterFixture {
                         "partitions", Integer.toString(partitions),
                         "replication", "1",
                         "min-insync-replicas", "1"));
-        return ConfigReader.readOrThrow(tree);
     }
 
     /** Writes dead letters with ids {@code row-<n>}, keys {@code key-<n % keys>} and raw offsets {@code n}, from 0. */

@@ -34,6 +34,7 @@ final class JsonRedactor {
     private final Set<String> values = new LinkedHashSet<>();
     private int position;
     private int depth;
+    private boolean hasNull;
 
     private JsonRedactor(byte[] in) {
         this.in = in;
@@ -65,8 +66,9 @@ final class JsonRedactor {
      *
      * @param ranges one bit for each byte of a secret value; two values are never adjacent
      * @param values the secret strings and numbers; incomplete if there are more than {@link SecretMask#MAX_VALUES}
+     * @param hasNull whether null stands where a secret could have been
      */
-    record Matches(BitSet ranges, Set<String> values) {}
+    record Matches(BitSet ranges, Set<String> values, boolean hasNull) {}
 
     static Matches find(byte[] json, List<SecretPath> paths) throws InvalidJsonException {
         requireUtf8(json);
@@ -75,7 +77,7 @@ final class JsonRedactor {
         redactor.scanValue(paths.stream().map(path -> new PathCursor(path, 0)).toList(), false);
         redactor.skipWhitespace();
         require(redactor.position == json.length);
-        return new Matches(redactor.secretRanges, redactor.values);
+        return new Matches(redactor.secretRanges, redactor.values, redactor.hasNull);
     }
 
     /** Returns a copy of the input with each range replaced. */
@@ -134,7 +136,10 @@ final class JsonRedactor {
             }
             case 't' -> skipLiteral("true");
             case 'f' -> skipLiteral("false");
-            case 'n' -> skipLiteral("null");
+            case 'n' -> {
+                hasNull |= !cursors.isEmpty();
+                skipLiteral("null");
+            }
             default -> {
                 skipNumber();
                 if (collects) {

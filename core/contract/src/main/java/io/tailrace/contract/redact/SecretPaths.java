@@ -146,6 +146,18 @@ public final class SecretPaths {
         return SecretMask.of(values);
     }
 
+    /** Whether a row of a table may have lost a secret by scrubbing, which leaves a null field or an empty header. */
+    public boolean mayBeScrubbed(Bytes payload, @Nullable String contentType, Headers headers) {
+        for (Headers.Entry entry : headers.entries()) {
+            Bytes value = entry.value();
+            if (value != null && value.length() == 0 && isSecretHeader(entry.key())) {
+                return true;
+            }
+        }
+        return !payloadPaths.isEmpty()
+                && find(payload, contentType).map(JsonRedactor.Matches::hasNull).orElse(true);
+    }
+
     /** The header of a moved row matches by the name that it has at its destination. */
     public boolean isSecretHeader(String key) {
         String name = key.startsWith(VerbatimHeaders.HEADER_PREFIX)

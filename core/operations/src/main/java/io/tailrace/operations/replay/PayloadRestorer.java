@@ -8,12 +8,17 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.WireSize;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
@@ -39,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * Restores the payload and secret headers that were omitted from an event's dead letter, so that it can be replayed.
  * They are omitted when the row is too large or has secrets. Reads the outbox table, falls back to the raw topic, and
  * checks that the result fits the topics. One instance per replay. Not thread-safe.
+ *
+ * <p>A subscription's executor reads the raw topic itself. Only a payload that it has not found there is restored.
  */
 final class PayloadRestorer implements AutoCloseable {
 
@@ -69,6 +76,8 @@ final class PayloadRestorer implements AutoCloseable {
     private record PayloadLookup(int rows, int payloadBytes, boolean isRaw) {}
 
     private final TailraceConfig config;
+    private final Contracts contracts;
+    private final Secrets secrets;
 
     /** By {@code ce_source}. */
     private final Map<String, SourceConfig> sources = new LinkedHashMap<>();
@@ -84,6 +93,8 @@ final class PayloadRestorer implements AutoCloseable {
 
     PayloadRestorer(TailraceConfig config) {
         this.config = config;
+        this.contracts = ContractsConfig.of(config).contracts();
+        this.secrets = config.redact().secrets();
         this.raw = new RecordFetcher(config.kafka(), config.topicNames().rawEvents());
         config.eachSource().forEach(sourceConfig -> sources.put(sourceConfig.ceSource(), sourceConfig.source()));
     }
@@ -96,7 +107,7 @@ final class PayloadRestorer implements AutoCloseable {
         lookups.clear();
         sourceErrors.clear();
         Map<String, List<DeadLetter>> bySource = letters.stream()
-                .filter(letter -> letter.needsRestore() && sources.containsKey(letter.source()))
+                .filter(letter -> needsRestore(letter) && sources.containsKey(letter.source()))
                 .collect(Collectors.groupingBy(DeadLetter::source));
         topicSizeError =
                 bySource.isEmpty() ? "" : checkTopicSizes(letters.get(0).channel());
@@ -127,10 +138,42 @@ final class PayloadRestorer implements AutoCloseable {
      * router must not check a row that was mended by an UPDATE in its place.
      */
     private boolean hasContract(DeadLetter letter) {
-        return RowName.event(letter.name())
-                .name()
-                .filter(ContractsConfig.of(config).contracts()::covers)
-                .isPresent();
+        return RowName.event(letter.name()).name().filter(contracts::covers).isPresent();
+    }
+
+    /** An event of an encoded topic has reached its other consumers, even if the raw topic lacks its payload. */
+    private boolean needsRestore(DeadLetter letter) {
+        return letter.needsRestore()
+                || (letter.isFromSubscription()
+                        && letter.reason().equals(Reason.ROW_GONE.text())
+                        && letter.payload() == PayloadForm.OMITTED
+                        && !letter.hasTruncatedHeaders()
+                        && Received.of(letter.headers()).isEmpty()
+                        && hasContract(letter));
+    }
+
+    /** Says why the outbox's row must not reach a subscription's handler. No router checks it on that way. */
+    private Optional<String> checkRow(DeadLetter letter, StoredEvent row) {
+        String contentType = letter.headers().textOrNull(HeaderName.CONTENT_TYPE);
+        Bytes payload = row.payload();
+        if (payload != null && secrets.ofEvent(letter.name()).mayBeScrubbed(payload, contentType, row.headers())) {
+            return Optional.of("the outbox row may have lost its secrets: insert the event again with a new id");
+        }
+        RowName name = RowName.event(letter.name()).name().orElseThrow();
+        int version = name.version(letter.headers().intValue(HeaderName.CE_EVENTVERSION))
+                .orElse(1);
+        return contracts
+                .check(name, version, contentType, payload)
+                .filter(Checked::isViolated)
+                .map(any -> "the outbox row violates its contract: correct the row or the contract");
+    }
+
+    private Optional<StoredEvent> readOutbox(DeadLetter letter) {
+        if (lookupOf(letter).isRaw()) {
+            return Optional.empty();
+        }
+        Map<String, Optional<StoredEvent>> rows = queryOutbox(CONTENT, List.of(letter), StoredEvent::of);
+        return rows.getOrDefault(letter.key(), Optional.empty());
     }
 
     /** Returns the size of the payload that a replay would write. */
@@ -141,9 +184,17 @@ final class PayloadRestorer implements AutoCloseable {
     /** Decides from the last {@link #lookUp} whether the dead letter can be replayed. */
     LetterResult evaluate(DeadLetter letter) {
         LetterResult replayable = new LetterResult(letter, Outcome.WOULD_REPLAY);
-        return letter.needsRestore()
-                ? refusal(letter, lookupOf(letter).payloadBytes()).orElse(replayable)
-                : replayable;
+        if (!needsRestore(letter)) {
+            return replayable;
+        }
+        Optional<LetterResult> refused = refusal(letter, lookupOf(letter).payloadBytes());
+        if (refused.isPresent() || !letter.isFromSubscription()) {
+            return refused.orElse(replayable);
+        }
+        return readOutbox(letter)
+                .flatMap(row -> checkRow(letter, row))
+                .map(reason -> new LetterResult(letter, Outcome.PAYLOAD_OMITTED, reason))
+                .orElse(replayable);
     }
 
     /**
@@ -151,12 +202,12 @@ final class PayloadRestorer implements AutoCloseable {
      * {@link #lookUp}.
      */
     Optional<DeadLetter> restore(DeadLetter letter) {
-        if (!letter.needsRestore()) {
+        if (!needsRestore(letter)) {
             return Optional.of(letter);
         }
-        Map<String, Optional<StoredEvent>> rows =
-                lookupOf(letter).isRaw() ? Map.of() : queryOutbox(CONTENT, List.of(letter), StoredEvent::of);
-        return rows.getOrDefault(letter.key(), Optional.empty())
+        return readOutbox(letter)
+                .filter(row ->
+                        !letter.isFromSubscription() || checkRow(letter, row).isEmpty())
                 .or(() -> readRawTopic(letter))
                 .flatMap(event -> restore(letter, event));
     }

@@ -3,9 +3,13 @@ package io.tailrace.operations.replay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
@@ -17,16 +21,21 @@ import io.tailrace.operations.replay.Replay.Outcome;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the replay of dead letters whose payload was omitted. */
 @RealParts
@@ -207,6 +216,55 @@ class PayloadRestorerTest {
                 .hasSize(3)
                 .allSatisfy(row -> assertThat(row.text()).startsWith("payload-omitted: no outbox row matches"));
         assertThat(retried()).isEmpty();
+    }
+
+    @Test
+    void subscriptionGetsAGonePayloadFromTheOutboxIfItIsWholeAndFits(@TempDir Path contracts) throws Exception {
+        Files.writeString(contracts.resolve("sales.order-placed.v1.schema.json"), """
+                {"properties": {"n": {"type": "integer"}, "card": {"x-secret": true}}}""");
+        TailraceConfig subscribed = withBilling(contracts);
+        DeadLetterFixture billing = new DeadLetterFixture(subscribed);
+        List<String> payloads = List.of(
+                "{\"n\": 1, \"card\": \"4711\"}",
+                "{\"n\": 2, \"note\": null}",
+                "{\"n\": \"three\"}",
+                "{\"n\": 4, \"card\": null}",
+                "{\"n\": 5}");
+        for (int n = 1; n <= payloads.size(); n++) {
+            insertEvent(n, "payload", "'" + payloads.get(n - 1) + "'");
+            ProducerRecord<byte[], byte[]> letter = billing.record("billing", id(n), "k", n, "omitted", "");
+            Headers headers = KafkaHeaders.fromKafka(letter.headers())
+                    .with(HeaderName.REASON, n == 5 ? "retries-exhausted" : "row-gone");
+            billing.write(List.of(new ProducerRecord<>(
+                    letter.topic(), null, letter.key(), letter.value(), KafkaHeaders.toKafka(headers))));
+        }
+
+        ActionReport report = deadLetters(subscribed).replay("billing", DeadLetterFilter.ALL, REQUEST);
+
+        assertThat(text(report, 3)).startsWith("payload-omitted: the outbox row violates its contract");
+        assertThat(text(report, 4)).startsWith("payload-omitted: the outbox row may have lost its secrets");
+        assertThat(stack.reader().read(config.topicNames().retry("billing")))
+                .extracting(
+                        record -> TopicReader.header(record, "ce_id"),
+                        record -> record.value() == null ? "none" : TopicReader.text(record.value()),
+                        record -> TopicReader.header(record, "tailrace-payload"))
+                .containsExactlyInAnyOrder(
+                        tuple(id(1), payloads.get(0), "inline"),
+                        tuple(id(2), payloads.get(1), "inline"),
+                        tuple(id(5), "none", "omitted"));
+    }
+
+    private TailraceConfig withBilling(Path contracts) {
+        Map<String, Object> tree = new HashMap<>(DeadLetterFixture.tree(
+                stack.namespace(),
+                stack.bootstrapServers(),
+                config.source().host(),
+                config.source().port(),
+                stack.database(),
+                config.topics().partitions()));
+        tree.put("contracts", Map.of("directory", contracts.toString()));
+        tree.put("subscriptions", Map.of("billing", Map.of("events", List.of("sales.*"))));
+        return ConfigReader.readOrThrow(tree);
     }
 
     private void insertEvent(int n, String column, String payload) throws SQLException {

@@ -142,6 +142,39 @@ class ContractPipelineTest {
         }
     }
 
+    @Test
+    void encodedEventThatTheRawTopicLacksReachesItsHandlerByAReplay(Stack stack, @TempDir Path contracts)
+            throws Exception {
+        RegistryServer registry = RegistryServer.shared();
+        writeJsonSchema(contracts, 10);
+        try (VerifiedPipeline shop = new VerifiedPipeline(
+                stack,
+                settings -> settings.subscription(BILLING, "sales.*")
+                        .with("subscriptions.billing.from", "earliest")
+                        .with("contracts.directory", contracts.toString())
+                        .section(
+                                "contracts.registry",
+                                Map.of(
+                                        "url", registry.url().toString(),
+                                        "topics", List.of(stack.namespace() + ".events.*"))))) {
+            publish(shop);
+            shop.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            UUID id = shop.app.insertEvent(SOLD, "k", 7);
+            shop.awaitRecords(shop.sales, 1);
+            shop.deleteRecords(shop.parts.topics().rawEvents());
+            shop.startExecutor();
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(shop.parts.deadLetters().list(BILLING, DeadLetterFilter.ALL))
+                            .extracting(DeadLetter::reason)
+                            .containsExactly("row-gone"));
+
+            shop.parts.run("dlq replay --channel billing " + id);
+
+            await().atMost(TIMEOUT).until(() -> !shop.app.effects().isEmpty());
+            assertThat(shop.app.effectsOf("k")).containsExactly(7);
+        }
+    }
+
     private static void writeAvro(Path directory, String fields) throws IOException {
         Files.writeString(
                 directory.resolve(SOLD + ".v1.avsc"),
