@@ -44,6 +44,7 @@ public final class Stack {
 
     private final String namespace;
     private @Nullable String database;
+    private @Nullable Stack neighbour;
     private boolean postgresUsed;
     private boolean kafkaUsed;
 
@@ -55,6 +56,14 @@ public final class Stack {
     /** Returns this test's unique prefix of lower-case letters and digits. */
     public String namespace() {
         return namespace;
+    }
+
+    /** Returns the database and namespace of a second service on the same servers, which are removed with this one's. */
+    public synchronized Stack neighbour() {
+        if (neighbour == null) {
+            neighbour = new Stack();
+        }
+        return neighbour;
     }
 
     /** Returns the shared database server. A test may stop it; it is restarted before the next test. */
@@ -208,7 +217,9 @@ public final class Stack {
         SharedServers.instance().ensureRunning();
         boolean topics;
         boolean databases;
+        Stack other;
         synchronized (this) {
+            other = neighbour;
             topics = kafkaUsed;
             databases = postgresUsed;
         }
@@ -217,6 +228,9 @@ public final class Stack {
         }
         if (topics) {
             deleteTopics();
+        }
+        if (other != null) {
+            other.cleanUp();
         }
     }
 
