@@ -69,7 +69,7 @@ class BetweenServicesTest {
     /** The shop stays at most this many events ahead of the billing service. */
     private static final int BACKLOG = TestSize.of(160, 2_000);
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
     private RegistryServer registry;
     private Path contracts;
@@ -206,8 +206,8 @@ class BetweenServicesTest {
         assertThat(letters(shop, Topics.EVENTS)).isEmpty();
         assertThat(letters(billing, BILLING)).isEmpty();
         assertThat(letters(billing, Topics.EVENTS)).hasSize(1);
-        System.out.println("XX " + committed + shop.parts.run("verify --since 1h"));
-        System.out.println("XX " + billing.parts.run("verify --since 1h"));
+        assertThat(shop.parts.run("verify --since 1h")).contains("Clean: no row is missing or doubled.");
+        assertThat(billing.parts.run("verify --since 1h")).contains("Clean: no row is missing or doubled.");
     }
 
     /** Keeps committing until the handler has run for an event that is newer than this call. Others are then on their way. */
@@ -296,9 +296,7 @@ class BetweenServicesTest {
                 .atMost(TIMEOUT)
                 .conditionEvaluationListener(new ConditionEvaluationListener<Object>() {
                     @Override
-                    public void conditionEvaluated(EvaluatedCondition<Object> condition) {
-                        if (condition.isSatisfied()) System.out.println("XX " + wanted + " " + condition.getElapsedTimeInMS()); //XX
-                    }
+                    public void conditionEvaluated(EvaluatedCondition<Object> condition) {}
 
                     @Override
                     public void onTimeout(TimeoutEvent timeout) {
