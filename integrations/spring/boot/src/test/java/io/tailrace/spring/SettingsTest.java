@@ -100,7 +100,8 @@ class SettingsTest {
             assertThat(contracts.registry().orElseThrow().ssl()).containsOnlyKeys("truststore.location");
             var settings = new SpringSettings(context.getEnvironment());
             assertThat(ContractsConfig.of(settings.forTest()).contracts().all()).hasSize(1);
-            assertThat(ContractsConfig.of(settings.forClient()).contracts().all()).isEmpty();
+            assertThat(ContractsConfig.of(settings.forClient()).contracts().all())
+                    .isEmpty();
         });
     }
 
