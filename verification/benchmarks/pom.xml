@@ -59,12 +59,6 @@
         <artifactId>spring-boot-actuator</artifactId>
         <version>${spring-boot.version}</version>
       </dependency>
-      <!-- The formats' version. Debezium has an older one, for a decoder that no contender uses. -->
-      <dependency>
-        <groupId>com.google.protobuf</groupId>
-        <artifactId>protobuf-java</artifactId>
-        <version>4.36.2</version>
-      </dependency>
       <!-- Hibernate's versions conflict with those of Kafka Connect, JAXB and AssertJ. These are the newer ones. -->
       <dependency>
         <groupId>jakarta.xml.bind</groupId>

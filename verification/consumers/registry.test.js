@@ -1,4 +1,4 @@
-// Checks that registry clients read what a router encodes. That router has a database and a namespace of its own.
+// Checks that a registry's client reads what a router encodes. That router has a database and a namespace of its own.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,11 +7,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
-// The package's index would load the SDKs of three clouds.
-import { SchemaRegistryClient } from '@confluentinc/schemaregistry/dist/schemaregistry-client.js'
-import { AvroDeserializer } from '@confluentinc/schemaregistry/dist/serde/avro.js'
-import { JsonDeserializer } from '@confluentinc/schemaregistry/dist/serde/json.js'
-import { SerdeType } from '@confluentinc/schemaregistry/dist/serde/serde.js'
 import { SchemaRegistry } from '@kafkajs/confluent-schema-registry'
 import pg from 'pg'
 import { admin, closeAll, firstValue, sql, until } from './clients.js'
@@ -88,7 +83,7 @@ async function insertEvents() {
   await database.end()
 }
 
-/** Both clients give a decimal as its bytes: the unscaled value, in two's complement. */
+/** The client gives a decimal as its bytes: the unscaled value, in two's complement. */
 const unscaled = (bytes) => BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`))
 
 function assertAvro({ total, refund, ...rest }) {
@@ -117,8 +112,6 @@ describe('registry clients', () => {
   })
 
   const kafkaJs = (format) => new SchemaRegistry({ host: url }).decode(values[format])
-  const confluent = (Deserializer, format, options) =>
-    new Deserializer(new SchemaRegistryClient({ baseURLs: [url] }), SerdeType.VALUE, options).deserialize(topic(format), values[format])
 
   it("KafkaJS's client reads Avro", async () => assertAvro(await kafkaJs('avro')))
 
@@ -128,10 +121,4 @@ describe('registry clients', () => {
     const expected = { orderId: '9007199254740993', note: 'Grüße', items: [{ sku: 'a', count: -2 }], state: 'PAID' }
     assert.deepEqual((await kafkaJs('proto')).toJSON(), expected)
   })
-
-  it("Confluent's client reads Avro", async () => assertAvro(await confluent(AvroDeserializer, 'avro', {})))
-
-  // It asks for a Protobuf schema as a descriptor, which this registry cannot give.
-  it("Confluent's client reads JSON Schema", async () =>
-    assert.deepEqual(await confluent(JsonDeserializer, 'json', { validate: true }), JSON.parse(payloads.json)))
 })

@@ -216,7 +216,8 @@ class InboundDecoderTest {
     @Test
     void derivesStableIds() throws Exception {
         assertThat(row(binary(null, "ce_id=1-2-3-4-5")).id()).isEqualTo(named("event 5 /shop1-2-3-4-5"));
-        assertThat(row(record(null, null, "ce_type=a.b", "id=7")).id()).isEqualTo(named("content " + named("event 6 orders7") + " a.b "));
+        assertThat(row(record(null, null, "ce_type=a.b", "id=7")).id())
+                .isEqualTo(named("content " + named("event 6 orders7") + " a.b "));
         UUID ofPosition = named("position topic-id 3 17 1000");
         assertThat(row(record(null, null, "ce_type=a.b")).id()).isEqualTo(ofPosition);
         assertThat(row(record(null, null)).id()).isEqualTo(named("unreadable " + ofPosition));

@@ -60,7 +60,7 @@ class ReceiverTest {
             sender.abortTransaction();
             sender = billing.transactionalSender();
             sender.beginTransaction();
-            sender.send(billing.event("orders", 0, 4));
+            var unused = sender.send(billing.event("orders", 0, 4));
             sender.commitTransaction();
 
             billing.start();

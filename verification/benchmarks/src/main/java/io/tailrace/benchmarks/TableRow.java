@@ -68,7 +68,8 @@ record TableRow(String work, String beside, Subject baseline, Subject subject, F
             rate(RECEIVED + "shared transactions", LISTENER, Subject.RECEIVING_SHARED_PEER, Subject.RECEIVING_SHARED),
             new TableRow(TO_HANDLER + "p50", LISTENER, Subject.RECEIVING_LATENCY_PEER, Subject.RECEIVING_LATENCY, P50),
             new TableRow(TO_HANDLER + "p99", LISTENER, Subject.RECEIVING_LATENCY_PEER, Subject.RECEIVING_LATENCY, P99),
-            new TableRow(TO_HANDLER + "maximum", LISTENER, Subject.RECEIVING_LATENCY_PEER, Subject.RECEIVING_LATENCY, MAX),
+            new TableRow(
+                    TO_HANDLER + "maximum", LISTENER, Subject.RECEIVING_LATENCY_PEER, Subject.RECEIVING_LATENCY, MAX),
             rate("a backlog, checked and encoded as Avro", UNCHECKED, Subject.WITHOUT_CONTRACT, Subject.AVRO),
             rate("a backlog, checked by a JSON Schema", UNCHECKED, Subject.WITHOUT_CONTRACT, Subject.JSON_SCHEMA));
 

@@ -64,7 +64,8 @@ public enum Contender {
     /** The topics that must exist before the contender starts. */
     public List<String> topics() {
         return switch (this) {
-            case TAILRACE_CONTRACTS -> Stream.of(EventKind.values()).map(EventKind::topic).toList();
+            case TAILRACE_CONTRACTS ->
+                Stream.of(EventKind.values()).map(EventKind::topic).toList();
             case KAFKA_LISTENER, TAILRACE_RECEIVING -> List.of(ReceivedEvents.TOPIC);
             default -> List.of(topic());
         };

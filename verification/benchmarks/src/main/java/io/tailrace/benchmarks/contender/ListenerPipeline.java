@@ -82,11 +82,16 @@ final class ListenerPipeline implements ContenderPipeline {
 
     private void listen() throws SQLException {
         Map<String, Object> settings = Map.of(
-                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers,
-                ConsumerConfig.GROUP_ID_CONFIG, ReceivedEvents.SUBSCRIPTION,
-                ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed",
-                ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest",
-                ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG,
+                bootstrapServers,
+                ConsumerConfig.GROUP_ID_CONFIG,
+                ReceivedEvents.SUBSCRIPTION,
+                ConsumerConfig.ISOLATION_LEVEL_CONFIG,
+                "read_committed",
+                ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
+                "earliest",
+                ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
+                false);
         try (Connection connection = DriverManager.getConnection(jdbcUrl);
                 var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new ByteArrayDeserializer())) {
             connection.setAutoCommit(false);
@@ -136,7 +141,8 @@ final class ListenerPipeline implements ContenderPipeline {
         }
         for (int i = 0; i < ids.length; i++) {
             if (fresh.remove(ids[i])) {
-                CommandWork.run(connection, records.get(i).value(), records.get(i).key());
+                CommandWork.run(
+                        connection, records.get(i).value(), records.get(i).key());
             }
         }
         connection.commit();

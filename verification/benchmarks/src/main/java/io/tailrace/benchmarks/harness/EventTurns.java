@@ -110,8 +110,9 @@ public final class EventTurns {
     private void requireEncoding(EventKind kind) {
         byte firstByte = kind == EventKind.ENCODED ? 0 : (byte) '{';
         try (TopicScan scan = new TopicScan(running.bootstrapServers, List.of(kind.topic()))) {
-            Wait.Condition<RuntimeException> hasOne = () -> StreamSupport.stream(scan.poll().spliterator(), false)
-                    .anyMatch(record -> record.value()[0] == firstByte);
+            Wait.Condition<RuntimeException> hasOne =
+                    () -> StreamSupport.stream(scan.poll().spliterator(), false)
+                            .anyMatch(record -> record.value()[0] == firstByte);
             if (!Wait.until(Duration.ofMinutes(1), 0, hasOne)) {
                 throw running.jvm.failure("wrote the wrong encoding to " + kind.topic());
             }

@@ -51,8 +51,8 @@ public final class ReceivingTurns {
         this.environment = environment;
         this.running = running;
         this.effects = new EffectTable(running.connection());
-        this.transactional = producer(Map.of(
-                ProducerConfig.TRANSACTIONAL_ID_CONFIG, "sender", ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024));
+        this.transactional = producer(
+                Map.of(ProducerConfig.TRANSACTIONAL_ID_CONFIG, "sender", ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024));
         this.immediate = producer(Map.of(ProducerConfig.LINGER_MS_CONFIG, 0));
         transactional.initTransactions();
         sendUncommitted(ReceivedEvents.NAME, 100);
@@ -139,14 +139,22 @@ public final class ReceivingTurns {
         UUID id = new UUID((now.toEpochMilli() << 16) | 0x7000, Long.MIN_VALUE | number);
         ProducerRecord<String, String> record = new ProducerRecord<>(ReceivedEvents.TOPIC, key, payload);
         Map.of(
-                        "ce_specversion", "1.0",
-                        "ce_id", id.toString(),
-                        "ce_type", name,
-                        "ce_source", "shop/orders",
-                        "ce_time", now.toString(),
-                        "ce_partitionkey", key,
-                        "content-type", "application/json",
-                        "tailrace-seq", "0:" + number)
+                        "ce_specversion",
+                        "1.0",
+                        "ce_id",
+                        id.toString(),
+                        "ce_type",
+                        name,
+                        "ce_source",
+                        "shop/orders",
+                        "ce_time",
+                        now.toString(),
+                        "ce_partitionkey",
+                        key,
+                        "content-type",
+                        "application/json",
+                        "tailrace-seq",
+                        "0:" + number)
                 .forEach((header, value) -> record.headers().add(header, value.getBytes(UTF_8)));
         return record;
     }

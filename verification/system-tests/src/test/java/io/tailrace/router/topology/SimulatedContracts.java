@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -90,8 +91,8 @@ public final class SimulatedContracts implements Registry, SchemaStore {
         // An id of an emptied registry stays in use until the next confirmation.
         boolean hasValue = isEncoded
                 ? IntStream.rangeClosed(1, id)
-                        .anyMatch(each -> Registry.frame(each, payload).equals(delivery.value()))
-                : payload.equals(delivery.value());
+                        .anyMatch(each -> Objects.equals(Registry.frame(each, payload), delivery.value()))
+                : Objects.equals(payload, delivery.value());
         return hasValue && isEncoded == delivery.headers().has(HeaderName.ENCODED)
                 ? Optional.empty()
                 : Optional.of("has the wrong encoding in " + delivery.topic());

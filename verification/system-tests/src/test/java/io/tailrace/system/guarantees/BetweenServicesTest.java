@@ -187,7 +187,8 @@ class BetweenServicesTest {
 
     private void assertEachOnceAndInOrder() throws SQLException {
         CommitHistory history = shop.app.history(TestApplication.EVENTS);
-        history.compare(billing.app.effects(), TestApplication.Effect::commandId).assertClean();
+        history.compare(billing.app.effects(), TestApplication.Effect::commandId)
+                .assertClean();
         assertThat(billing.app.numberedEffects(BILLING))
                 .as("the payloads, after encoding and decoding")
                 .containsExactlyInAnyOrderElementsOf(new SqlRunner(shop.stack.jdbcUrl())
@@ -196,7 +197,9 @@ class BetweenServicesTest {
         List<ConsumerRecord<byte[], byte[]>> records = published();
         history.compare(records, each -> TopicReader.header(each, "ce_id")).assertClean();
         assertThat(records).allMatch(each -> each.value()[0] == 0, "has the registry's framing");
-        assertThat(records.stream().map(each -> ByteBuffer.wrap(each.value()).getInt(1)).distinct())
+        assertThat(records.stream()
+                        .map(each -> ByteBuffer.wrap(each.value()).getInt(1))
+                        .distinct())
                 .as("the ids of the first contract, the mended one and the refund's")
                 .hasSize(3);
 
@@ -240,8 +243,8 @@ class BetweenServicesTest {
     /** Another program writes to the shop's topic, without any header. */
     private void sendForeignRecord() {
         byte[] key = "key-0".getBytes(StandardCharsets.UTF_8);
-        try (KafkaProducer<byte[], byte[]> producer =
-                KafkaClients.producer(ClientSettings.producer(shop.parts.config().kafka()))) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(
+                ClientSettings.producer(shop.parts.config().kafka()))) {
             AdminCalls.await(producer.send(new ProducerRecord<>(topic, key, new byte[] {0, -1, 7})));
         }
     }

@@ -78,7 +78,8 @@ class ContractPipelineTest {
             await("the id is stored")
                     .atMost(TIMEOUT)
                     .until(() -> stack.reader().read(shop.parts.topics().operations()).stream()
-                            .anyMatch(record -> TopicReader.text(record.key()).startsWith("schema/")));
+                            .anyMatch(record -> String.valueOf(TopicReader.text(record.key()))
+                                    .startsWith("schema/")));
             registry.beginOutage();
             shop.parts.stop(PipelineStage.ROUTER).start(PipelineStage.ROUTER);
             shop.app.insertEvent(SOLD, "k", BACKLOG);
