@@ -65,7 +65,8 @@ final class Regex implements RegularExpression {
 
         @Override
         public char charAt(int index) {
-            budget.read(1);
+            // A whole step, because the matcher may backtrack far between two characters.
+            budget.spend(1);
             return text.charAt(index);
         }
 
