@@ -11,6 +11,7 @@ import io.tailrace.formats.schema.Limits;
 import io.tailrace.formats.schema.SecretMarker;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -93,7 +94,7 @@ final class Linker {
             }
             return union;
         }
-        checkMarker(type, place);
+        checkAttributes(type, place);
         if (AvroFiles.isDefinition(type)) {
             return define(Definition.of(place.file(), type, place.namespace(), false), place.depth());
         }
@@ -132,7 +133,7 @@ final class Linker {
             return TextNode.valueOf(definition.fullName());
         }
         Place inside = new Place(definition.file(), definition.namespace(), depth + 1);
-        checkMarker(definition.json(), inside);
+        checkAttributes(definition.json(), inside);
         ObjectNode linked = copy(definition.json()).put("name", definition.name());
         linked.put("namespace", definition.namespace());
         if (definition.json().path("fields").isArray()) {
@@ -146,7 +147,7 @@ final class Linker {
 
     private JsonNode field(Definition owner, JsonNode field, Place place) throws InvalidContractException {
         String name = owner.fullName() + "." + field.path("name").asText();
-        checkMarker(field, place);
+        checkAttributes(field, place);
         if (isContract
                 && field.path("logicalType").asText().equals("decimal")
                 && field.path("type").asText().equals("bytes")) {
@@ -161,7 +162,7 @@ final class Linker {
         return copy(field).set("type", type(field.path("type"), place));
     }
 
-    private void checkMarker(JsonNode owner, Place place) throws InvalidContractException {
+    private void checkAttributes(JsonNode owner, Place place) throws InvalidContractException {
         if (!isContract) {
             return;
         }
@@ -172,6 +173,10 @@ final class Linker {
                 throw new InvalidContractException("%s: this \"%s\" would hide nothing; write \"%s\": true"
                         .formatted(place.file(), key, SecretMarker.NAME));
             }
+        }
+        Optional<String> misspelling = Misspellings.find(owner);
+        if (misspelling.isPresent()) {
+            throw new InvalidContractException(place.file() + ": " + misspelling.get());
         }
     }
 

@@ -116,6 +116,35 @@ class AvroLoadingTest {
                 .hasMessageContaining(problem);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            'type':{'type':'bytes','logicaltype':'decimal','precision':4}           | logicalType
+            'type':{'type':'fixed','name':'F','size':16,'logical_type':'uuid'}      | logicalType
+            'type':{'type':'bytes','logicalType':'decimal','precison':4}            | precision
+            'type':{'type':'bytes','logicalType':'decimal','precision':4,'scael':2} | scale
+            'type':'int','defualt':1                                                | default
+            'type':'int','alias':['b']                                              | aliases
+            'type':{'type':'bytes','logicalType':'decimel','precision':4}           | decimal
+            'type':['null',{'type':'long','logicalType':'timestamp_milis'}]         | timestamp-millis
+            'type':{'type':'string','logicalType':'UUID'}                           | uuid
+            """)
+    void aMisspellingIsRefusedOnlyInAContract(String attributes, String meant) throws Exception {
+        String schema = order("{'name':'a'," + attributes + "}");
+
+        assertThatThrownBy(() -> contract(schema))
+                .hasMessageStartingWith(FILE + ": Avro ignores the ")
+                .hasMessageContaining("did you mean \"" + meant + "\"?");
+        assertThat(registered(schema, Map.of()).recordName()).isEqualTo("Order");
+    }
+
+    @Test
+    void customAttributesAndLogicalTypesAreKept() throws Exception {
+        String type = "{'type':'string','logicalType':'ulid','scala':'Id','connect.default':''}";
+        String own = "{'name':'a','type':" + type + ",'x-default':1,'aliases':['b'],'alias':'A'}";
+
+        assertThat(roundTrip(contract(order(own)), "{'a':'x'}")).isEqualTo("{'a':'x'}");
+    }
+
     @Test
     void aRegistrysSchemaIsReadDespiteFaultsThatDoNotChangeItsBytes() throws Exception {
         Compiled compiled = registered(order("{'name':'a-b','type':'string','default':null,'secret':1}"), Map.of());
