@@ -5,6 +5,7 @@ import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.TopicTemplate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +40,7 @@ public final class IneffectiveSettings {
         IneffectiveSettings check = new IneffectiveSettings(config);
         config.sources().forEach(check::checkTls);
         check.checkRoutes();
+        check.checkEncodedTopics();
         check.checkCommandNames(handled);
         config.subscriptions().forEach(check::checkSubscription);
         check.checkRedaction();
@@ -85,6 +87,26 @@ public final class IneffectiveSettings {
             if (!hasDestination(rule)) {
                 warnings.add(key + " routes nothing: it has no topic and router.routes.default is none, so "
                         + rule.pattern() + " becomes dead letters; give the rule a topic");
+            }
+        }
+    }
+
+    private void checkEncodedTopics() {
+        RoutesConfig routes = config.router().routes();
+        List<String> templates = new ArrayList<>();
+        for (Rule rule : routes.rules()) {
+            rule.topic().ifPresent(templates::add);
+            rule.legacyTopic().ifPresent(templates::add);
+        }
+        if (routes.byDefault() == RoutesConfig.Default.CONTEXT) {
+            templates.add(config.topicNames().defaultDestination("{context}"));
+        }
+        for (String entry : ContractsConfig.of(config).encodedTopics()) {
+            if (templates.stream().noneMatch(template -> new TopicTemplate(template).mayMatch(entry))) {
+                String fix = SpellingSuggestion.ofName(entry, templates)
+                        .map(meant -> "did you mean " + meant + "?")
+                        .orElse("correct the entry, or add a rule to router.routes");
+                warn("contracts.registry.topics: " + entry, "no route leads to such a topic; " + fix);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.tailrace.contract.route;
 
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import java.util.Optional;
@@ -51,6 +52,22 @@ public record TopicTemplate(String text) {
     public boolean mayName(String topic) {
         return topic.matches(
                 Stream.of(PLACEHOLDER.split(text, -1)).map(Pattern::quote).collect(Collectors.joining(".+")));
+    }
+
+    /** Whether some event could lead to a topic that matches the text, in which {@code *} stands for any text. */
+    public boolean mayMatch(String pattern) {
+        String[] own = PLACEHOLDER.split(text, -1);
+        String[] other = pattern.split("\\*", -1);
+        if (own.length == 1) {
+            return new NamePattern(pattern).matches(text);
+        }
+        if (other.length == 1) {
+            return mayName(pattern);
+        }
+        String ownEnd = own[own.length - 1];
+        String otherEnd = other[other.length - 1];
+        return (own[0].startsWith(other[0]) || other[0].startsWith(own[0]))
+                && (ownEnd.endsWith(otherEnd) || otherEnd.endsWith(ownEnd));
     }
 
     private String expand(String context, String name, String version) {

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -113,6 +114,24 @@ class ContractsConfigTest {
                 .filteredOn(config::encodes)
                 .containsExactly("sales", "stock.avro");
         assertThat(config.subject("sales", FIRST)).isEqualTo(subject);
+    }
+
+    @Test
+    void warnsOfEncodedTopicsToWhichNoRouteLeads() {
+        String reached = "sales-avro,sales-*,old.sales.v1,old.*,*.v1,shop.events.stock,shop.*";
+        Map<String, Object> tree = minimalWith(
+                "contracts.directory",
+                "any",
+                "contracts.registry",
+                Map.of("url", URL, "topics", reached + ",sales-arvo,stock-*,old.*.v2"),
+                "router.routes.rules",
+                List.of(Map.of("pattern", "sales.*", "topic", "sales-avro", "legacy-topic", "old.{context}.v1")));
+
+        assertThat(IneffectiveSettings.find(read(tree, WITH_CONTRACTS), Set.of()))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("topics: sales-arvo has no effect", "mean sales-avro?"),
+                        line -> assertThat(line).contains("topics: stock-* has no effect", "add a rule"),
+                        line -> assertThat(line).contains("topics: old.*.v2 has no effect"));
     }
 
     @Test
