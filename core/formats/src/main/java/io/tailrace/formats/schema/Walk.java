@@ -59,8 +59,9 @@ public final class Walk {
 
     /** Records a field of the present object that the schema lacks. It is named only if it cannot be a secret. */
     public void unknownField(String name, boolean schemaHasSecrets) {
-        push(!schemaHasSecrets && IDENTIFIER.matcher(name).matches() ? name : null, FIELD);
-        expected(Violation.NO_SUCH_FIELD);
+        boolean isNamed = !schemaHasSecrets && IDENTIFIER.matcher(name).matches();
+        push(isNamed ? name : null, FIELD);
+        expected(isNamed ? Violation.NO_SUCH_FIELD : Violation.ONLY_KNOWN_FIELDS);
         leave();
     }
 

@@ -175,7 +175,8 @@ class AvroValuesTest {
     void anUnknownFieldIsNotNamedIfTheEventHasSecrets() throws Exception {
         Compiled compiled = contract(order("{'name':'pin','type':'int','x-secret':true}"));
 
-        assertThat(roundTrip(compiled, "{'pin':1,'hunter2':1}")).isEqualTo("$.*: expected no such field");
+        assertThat(roundTrip(compiled, "{'pin':1,'hunter2':1}"))
+                .isEqualTo("$.*: expected only the fields of the contract");
     }
 
     @Test

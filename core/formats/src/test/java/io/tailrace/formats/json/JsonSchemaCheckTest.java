@@ -30,8 +30,8 @@ class JsonSchemaCheckTest {
     @CsvSource(delimiterString = "=>", quoteCharacter = '`', textBlock = """
             {'properties':{'a':{'items':{'type':'integer'}}}} => {'a':[1,'x']} => $.a[1]: expected integer
             {'required':['a b']} => {} => $.'a b': expected a value, because the field is required
-            {'additionalProperties':false} => {'note':1,'a@b.c':1} => $.note: expected no such field; $.*: expected no such field
-            {'additionalProperties':false,'x-secret':true} => {'note':1} => $.*: expected no such field
+            {'additionalProperties':false} => {'note':1,'a@b.c':1} => $.note: expected no such field; $.*: expected only the fields of the contract
+            {'additionalProperties':false,'x-secret':true} => {'note':1} => $.*: expected only the fields of the contract
             {'additionalProperties':{'maxLength':1}} => {'key':'ab'} => $.*: expected at most 1 character
             {'propertyNames':{'maxLength':1}} => {'key':1} => $: expected field names that fit 'propertyNames'
             {'dependentRequired':{'a':['b']}} => {'a':1} => $: expected the fields ['b'] beside 'a'

@@ -202,6 +202,7 @@ class ProtoFormatTest {
                         "$.\"saved\".*.\"cardNumber\"",
                         "$.\"parent\"",
                         "$.\"extra\"");
-        assertThat(Protos.check(schema, "{\"hunter2\": 1}").describe()).isEqualTo("$.*: expected no such field");
+        assertThat(Protos.check(schema, "{\"hunter2\": 1}").describe())
+                .isEqualTo("$.*: expected only the fields of the contract");
     }
 }

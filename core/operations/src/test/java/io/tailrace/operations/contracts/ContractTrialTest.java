@@ -119,17 +119,19 @@ class ContractTrialTest {
         Bytes secret = Bytes.utf8("{\"properties\": {\"pins\": {\"x-secret\": true}}}");
         Contracts both = ContractFiles.compile(Map.of(file, Bytes.utf8(schema), "sales.paid.v2.schema.json", secret));
 
-        assertThat(unknownPaths(alone, "stock.*")).containsExactly("$.hunter2");
-        assertThat(unknownPaths(alone, "sales.*")).containsExactly("$.*");
-        assertThat(unknownPaths(both, "stock.*")).containsExactly("$.*");
+        assertThat(violations(alone, "stock.*")).containsExactly("$.hunter2: no such field");
+        assertThat(violations(alone, "sales.*")).containsExactly("$.*: only the fields of the contract");
+        assertThat(violations(both, "stock.*")).containsExactly("$.*: only the fields of the contract");
     }
 
-    private List<String> unknownPaths(Contracts contracts, String namesWithSecrets) {
+    private List<String> violations(Contracts contracts, String namesWithSecrets) {
         Secrets secrets = Secrets.of(Map.of(namesWithSecrets, List.of("pins")), Map.of());
         ContractSelection selection = ContractSelection.whole(contracts).withSecrets(secrets);
         ContractTrial trial = new ContractTrial(selection, (name, version) -> false);
         add(trial, event("sales.paid"), "{\"hunter2\": 1}");
-        return trial.report(true).failures().stream().map(Failure::path).toList();
+        return trial.report(true).failures().stream()
+                .map(failure -> failure.path() + ": " + failure.expected())
+                .toList();
     }
 
     private static Contracts version(int version) throws InvalidContractException {
