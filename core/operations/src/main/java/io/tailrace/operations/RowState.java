@@ -36,6 +36,11 @@ public enum RowState {
     public static final String SCHEMA_REMEDY = "The schema is not registered, or the router cannot reach the registry."
             + " Publish the contracts, or restore the registry. The events follow at their next retry.";
 
+    /** What to do about the dead letter of a received record that gave no event. */
+    public static final String UNREADABLE_REMEDY = "An unreadable record cannot be replayed."
+            + " If the inbound's event-name is wrong, correct it and go back with tailrace subscriptions seek."
+            + " In any case, discard the dead letter.";
+
     private final String description;
 
     RowState(String description) {

@@ -1,6 +1,7 @@
 package io.tailrace.operations.search;
 
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.SchemaWait;
@@ -151,6 +152,9 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
     }
 
     private static Trouble ofDead(Story.Line line, List<String> replay) {
+        if (line.row().name().equals(Received.UNREADABLE_NAME)) {
+            return new Trouble(line, RowState.UNREADABLE_REMEDY, List.of("dlq", "show", line.id()));
+        }
         if (reason(line).isInvalidRow()) {
             return ofInvalid(line, "A replay cannot mend it. Insert a corrected row, then discard this one.");
         }

@@ -5,6 +5,7 @@ import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
@@ -137,11 +138,21 @@ final class RowConcerns {
         long count = groups.stream().mapToLong(DeadLetterCatalog.Group::count).sum();
         Line title =
                 Line.of("", Plural.of(count, "dead letter") + " in " + channel, "", new Target.DeadLetters(channel));
-        return List.of(
-                Concern.of(Kind.DEAD_LETTERS, title, "Fix the cause and replay, or discard what is no longer needed.")
-                        .affecting(count)
-                        .listing(groups, RowConcerns::cause)
-                        .run("tailrace dlq groups --channel " + channel));
+        String remedy = groups.stream()
+                .map(group -> isUnreadable(group.latest())
+                        ? RowState.UNREADABLE_REMEDY
+                        : "Fix the cause and replay, or discard what is no longer needed.")
+                .distinct()
+                .sorted(Comparator.comparing(RowState.UNREADABLE_REMEDY::equals))
+                .collect(Collectors.joining(" "));
+        return List.of(Concern.of(Kind.DEAD_LETTERS, title, remedy)
+                .affecting(count)
+                .listing(groups, RowConcerns::cause)
+                .run("tailrace dlq groups --channel " + channel));
+    }
+
+    private static boolean isUnreadable(DeadLetter letter) {
+        return letter.name().equals(Received.UNREADABLE_NAME);
     }
 
     private static Line cause(DeadLetterCatalog.Group group) {
@@ -151,11 +162,9 @@ final class RowConcerns {
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse(letter.reason());
-        return Line.of(
-                Amounts.number(group.count()) + " × ",
-                letter.name(),
-                ": " + SafeText.of(error),
-                new Target.Cause(group));
+        // The error of an unreadable record is bounded, and ends with the cause.
+        String shown = isUnreadable(letter) ? SafeText.singleLine(letter.errorMessage()) : SafeText.of(error);
+        return Line.of(Amounts.number(group.count()) + " × ", letter.name(), ": " + shown, new Target.Cause(group));
     }
 
     /** @param suffix names the source, if there are several */
