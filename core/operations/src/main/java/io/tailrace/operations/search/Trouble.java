@@ -164,7 +164,8 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
             case CONTRACT_VIOLATED ->
                 new Trouble(
                         line,
-                        "If its contract is wrong, correct that, restart the routers, then replay it."
+                        "If its contract is wrong, correct that, run tailrace contracts publish if its topic is encoded,"
+                                + " restart the routers, then replay it."
                                 + " If its payload is wrong, insert a corrected row, then discard this one.",
                         replay);
             case HANDLER_MISSING ->
