@@ -3,6 +3,7 @@ package io.tailrace.cli.verbs;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.TailraceConfig;
@@ -77,6 +78,11 @@ final class DlqShowVerb extends Verb.WithOutput {
                     letter,
                     stoppedKeys.get(letter),
                     secretsOf(letter, loadedConfig.redact().secrets())));
+            if (payload && letter.payload() == PayloadForm.OMITTED) {
+                output.printSummary(ProgramName.inMessage(
+                        "The dead letter omits the payload. See it with: tailrace trace %s --payload"
+                                .formatted(letter.rowId())));
+            }
             DlqListVerb.warnIfIncomplete(output, stoppedKeys);
         }
         return ExitCodes.OK;

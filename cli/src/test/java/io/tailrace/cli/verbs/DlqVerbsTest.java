@@ -27,12 +27,16 @@ class DlqVerbsTest {
     void showPrintsEachLetterAndGroupsCountEachChannel(Stack stack, @TempDir Path directory) throws Exception {
         ObjectMapper json = new ObjectMapper();
         Path config = config(stack, directory);
+        byte[] omitted = Bytes.utf8("omitted").array();
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         try (var producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
             for (String topic : List.of("events.dlq", "commands.dlq")) {
-                producer.send(new ProducerRecord<>(
-                                stack.createTopic(topic, 1), Bytes.utf8("row").array(), new byte[1]))
-                        .get();
+                var letter = new ProducerRecord<>(
+                        stack.createTopic(topic, 1), Bytes.utf8("row").array(), new byte[1]);
+                if (topic.equals("events.dlq")) {
+                    letter.headers().add("tailrace-payload", omitted);
+                }
+                producer.send(letter).get();
             }
         }
 
@@ -45,6 +49,9 @@ class DlqVerbsTest {
 
         assertThat(shown).extracting(letter -> letter.path("of").asText()).containsExactly("events", "commands");
         assertThat(groups.findValuesAsText("count")).containsExactly("1", "1");
+
+        var withPayload = CliRunner.tailrace("dlq", "show", "row", "--payload", "--config=" + config);
+        assertThat(withPayload.err()).containsOnlyOnce("trace row --payload");
     }
 
     @Test
