@@ -75,8 +75,8 @@ record FileName(String path, @Nullable Format format) {
                             : Optional.<RowName>empty())
                     .filter(event -> !covered.contains(event.text()))
                     .map(event -> ("a contract ends in .schema.json, .avsc or .proto; rename it, for example to"
-                                    + " %s.schema.json, or move it out of the directory")
-                            .formatted(event.text()));
+                                    + " %s%s, or move it out of the directory")
+                            .formatted(event.text(), meantEnding(name().substring(name.end(1)))));
         }
         if (!isAtTop()) {
             return versioned(stem())
@@ -97,6 +97,15 @@ record FileName(String path, @Nullable Format format) {
         return Optional.of(
                 "a contract is named <event>.v<version>%s; %s, or move it to a subdirectory if it only holds shared types"
                         .formatted(format.ending(), fix));
+    }
+
+    /** Guesses the format from an ending such as {@code .avro}, {@code .protobuf} or {@code .avsc.txt}. */
+    private static String meantEnding(String ending) {
+        String text = ending.toLowerCase(Locale.ROOT);
+        if (text.contains(".av")) {
+            return ".avsc";
+        }
+        return text.contains(".proto") || text.contains(".pb") ? ".proto" : ".schema.json";
     }
 
     private boolean isAtTop() {

@@ -73,8 +73,11 @@ class ContractLoaderTest {
         "audit.paid.v1.avsc, is reserved",
         "sales.order paid.v1.avsc, must begin with a letter",
         "sales.paid.v1.json, to sales.paid.v1.schema.json",
-        "sales.paid.v1.avro, a contract ends in",
-        "sales.paid.v1.avsc.txt, a contract ends in",
+        "sales.paid.v1.avro, to sales.paid.v1.avsc",
+        "sales.paid.v1.avsc.txt, to sales.paid.v1.avsc",
+        "sales.paid.v1.protobuf, to sales.paid.v1.proto",
+        "sales.paid.v1.pb, to sales.paid.v1.proto",
+        "sales.paid.v1.yaml, a contract ends in",
         "sales/sales.paid.v1.avsc, must stand at the top"
     })
     void refusesAFileThatWouldLeaveItsEventUnchecked(String file, String fix) {
