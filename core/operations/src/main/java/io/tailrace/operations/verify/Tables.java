@@ -189,6 +189,10 @@ final class Tables {
                 || !hasOtherIds;
     }
 
+    boolean isOutboxLargerThan(long bytes) throws SQLException {
+        return size(outbox).bytes() > bytes;
+    }
+
     private boolean isOrdered(String table) throws SQLException {
         return table.equals(outbox)
                 || !query(HAS_ORDERED_INDEX, row -> true, table).isEmpty();

@@ -3,6 +3,7 @@ package io.tailrace.operations.verify;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
@@ -200,6 +201,10 @@ public final class Verifier {
             if (!tables.readInserted(
                     Topics.EVENTS, look, clock.millis(), request.scanBytes(), row -> addRow(row, look, destinations))) {
                 tally.add(OTHER_IDS);
+            } else if (!InboundConfig.of(config).isEmpty() && tables.isOutboxLargerThan(request.scanBytes())) {
+                tally.remark(
+                        "only the last %d MiB of the outbox were searched for events that were received late and that the engine did not capture, because they keep their sender's older ids. Add --scan to read the whole table"
+                                .formatted(request.scanBytes() >> 20));
             }
             if (!tables.readInserted(Topics.COMMANDS, look, clock.millis(), request.scanBytes(), look::add)) {
                 tally.missesCommands();

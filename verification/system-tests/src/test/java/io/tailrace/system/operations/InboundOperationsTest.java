@@ -119,6 +119,8 @@ class InboundOperationsTest {
                     .contains(
                             "Received from /shop in %s, partition 0, offset 0".formatted(sender(stack)),
                             "Delivered to " + inboundEvents);
+            assertThat(pipeline.report().notes()).noneMatch(note -> note.contains("received late"));
+            assertThat(pipeline.reportWithoutScan().notes()).anyMatch(note -> note.contains("received late"));
 
             pipeline.app.switchOn("mended");
             await().atMost(TIMEOUT)

@@ -91,6 +91,17 @@ final class VerifiedPipeline implements AutoCloseable {
         return report(start, Duration.ZERO);
     }
 
+    /** Treats every table as too large to be searched. */
+    VerifyReport reportWithoutScan() {
+        return new Verifier(parts.config(), Clock.systemUTC(), line -> {})
+                .run(new VerifyRequest(
+                        new TimeWindow(start, Instant.MAX),
+                        parts.config().router().routes(),
+                        Set.of(),
+                        VerifyRequest.DEFAULT_PATIENCE,
+                        0));
+    }
+
     VerifyReport report(Instant since, Duration clockAhead, String... alsoTopics) {
         return new Verifier(parts.config(), Clock.offset(Clock.systemUTC(), clockAhead), line -> {})
                 .run(new VerifyRequest(
