@@ -1,7 +1,7 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.Sha256;
+import io.tailrace.contract.record.Sha256;
 import io.tailrace.postgres.Sql;
 import java.nio.ByteBuffer;
 import java.sql.Connection;

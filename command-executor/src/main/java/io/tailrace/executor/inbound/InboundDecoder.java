@@ -1,6 +1,5 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.format.Decoded;
@@ -11,6 +10,7 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.Sha256;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.executor.claim.ReceivedRow;
 import io.tailrace.executor.inbound.Envelope.Form;

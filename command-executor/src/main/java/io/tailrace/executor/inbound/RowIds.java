@@ -2,8 +2,8 @@ package io.tailrace.executor.inbound;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Sha256;
 import java.util.HexFormat;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;

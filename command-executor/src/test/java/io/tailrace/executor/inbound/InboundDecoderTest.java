@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.InboundConfig.Encoding;
@@ -15,6 +14,7 @@ import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.Sha256;
 import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.claim.ReceivedRow;
 import io.tailrace.executor.handler.Handlers;

@@ -1,6 +1,7 @@
 package io.tailrace.contract;
 
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.record.Sha256;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

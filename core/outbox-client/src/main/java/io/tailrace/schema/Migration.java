@@ -1,6 +1,6 @@
 package io.tailrace.schema;
 
-import io.tailrace.contract.Sha256;
+import io.tailrace.contract.record.Sha256;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

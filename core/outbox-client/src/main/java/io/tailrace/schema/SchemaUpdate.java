@@ -1,10 +1,10 @@
 package io.tailrace.schema;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Sha256;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package io.tailrace.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Sha256;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;

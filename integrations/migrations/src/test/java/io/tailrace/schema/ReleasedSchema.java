@@ -1,7 +1,7 @@
 package io.tailrace.schema;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Sha256;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;

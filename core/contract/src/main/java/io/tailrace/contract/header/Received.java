@@ -1,7 +1,7 @@
 package io.tailrace.contract.header;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Sha256;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.HashMap;

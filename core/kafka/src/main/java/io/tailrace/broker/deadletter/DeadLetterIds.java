@@ -1,9 +1,9 @@
 package io.tailrace.broker.deadletter;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Sha256;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;

@@ -1,8 +1,8 @@
 package io.tailrace.broker.store;
 
-import io.tailrace.contract.Sha256;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.Sha256;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -195,7 +195,8 @@ class BetweenServicesTest {
                         .texts("SELECT ordering_key || '/' || (payload->>'n') FROM tailrace.outbox"));
 
         List<ConsumerRecord<byte[], byte[]>> records = published();
-        history.compare(records, each -> String.valueOf(TopicReader.header(each, "ce_id"))).assertClean();
+        history.compare(records, each -> String.valueOf(TopicReader.header(each, "ce_id")))
+                .assertClean();
         assertThat(records).allMatch(each -> each.value()[0] == 0, "has the registry's framing");
         assertThat(records.stream()
                         .map(each -> ByteBuffer.wrap(each.value()).getInt(1))

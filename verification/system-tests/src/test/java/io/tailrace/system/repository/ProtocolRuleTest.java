@@ -37,6 +37,7 @@ class ProtocolRuleTest {
     private static final Map<String, Set<String>> OTHER_MEANINGS = Map.ofEntries(
             Map.entry("JsonRedactor", Set.of("null")), // JSON's null
             Map.entry("SecretPaths", Set.of("null")),
+            Map.entry("ConnectJson", Set.of("null")),
             Map.entry("Term", Set.of("null")), // A type of JSON Schema
             Map.entry("Lint", Set.of("null")),
             Map.entry("Linker", Set.of("null")), // A type of Avro

@@ -42,6 +42,7 @@ class TopicsPageTest {
         TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
         List<TopicSpec> topics = new ArrayList<>(catalog.all(List.of("<subscription>")));
         topics.add(catalog.destination(config.topicNames().defaultDestination("<first segment>")));
+        topics.add(catalog.destination(config.topicNames().inboundEvents()));
         topics.addAll(RouterTopology.changelogs(config));
         topics.add(new HistoryTopic(config).spec());
         topics.add(OffsetJournal.spec(config));

@@ -1,4 +1,4 @@
-package io.tailrace.contract;
+package io.tailrace.contract.record;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
