@@ -7,17 +7,21 @@ import io.tailrace.executor.claim.InboundTable.Position;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -84,6 +88,62 @@ final class InboundConsumer implements AutoCloseable {
 
     ConsumerRecords<byte[], byte[]> poll() {
         return Objects.requireNonNull(client).poll(POLL_TIMEOUT);
+    }
+
+    /**
+     * Returns the partition that has made a poll fail; empty if the failure is not that of one partition. The search may
+     * unassign partitions and drop records, so ask {@link #standsAt} before reading on.
+     *
+     * <p>Kafka's client names the partition only in the message, and not in each. But it keeps bytes that it cannot parse,
+     * and fails on them in every poll until their partition is unassigned.
+     */
+    Optional<TopicPartition> findCulprit(RuntimeException failure) {
+        Optional<TopicPartition> named = assigned.stream()
+                .filter(partition -> isNamed(partition, String.valueOf(failure.getMessage())))
+                .findFirst();
+        if (named.isPresent()) {
+            return named;
+        }
+        Optional<String> lasting = errorOfPoll();
+        while (lasting.isPresent()) {
+            TopicPartition suspect = assigned.iterator().next();
+            Set<TopicPartition> rest = new HashSet<>(assigned);
+            rest.remove(suspect);
+            Objects.requireNonNull(client).assign(rest);
+            assigned = Set.copyOf(rest);
+            if (rest.isEmpty() || !errorOfPoll().equals(lasting)) {
+                return Optional.of(suspect);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isNamed(TopicPartition partition, String message) {
+        return Pattern.compile("(?<![\\w.-])" + Pattern.quote(partition.toString()) + "(?!\\.?[\\w-])")
+                .matcher(message)
+                .find();
+    }
+
+    private Optional<String> errorOfPoll() {
+        try {
+            Objects.requireNonNull(client).poll(Duration.ZERO);
+            return Optional.empty();
+        } catch (InterruptException stopping) {
+            throw stopping;
+        } catch (RuntimeException e) {
+            return Optional.of(e.toString());
+        }
+    }
+
+    /** Whether an assigned partition is known to go on exactly at this offset. */
+    boolean standsAt(TopicPartition partition, long offset) {
+        try {
+            return Objects.requireNonNull(client).position(partition, Duration.ZERO) == offset;
+        } catch (InterruptException stopping) {
+            throw stopping;
+        } catch (KafkaException unknown) {
+            return false;
+        }
     }
 
     /** Returns the position after all of a poll. It also passes markers and aborted records, which no poll returns. */

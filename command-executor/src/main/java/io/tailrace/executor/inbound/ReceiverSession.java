@@ -34,6 +34,8 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
  *
  * <p>Between two steps, the consumer stands at the stored position in each assigned partition. A step that cannot store
  * all that it has polled therefore unassigns the partition, which makes the next assignment seek.
+ *
+ * <p>A poll and a transaction serve all partitions. When one fails, only the partition that has caused it is held.
  */
 final class ReceiverSession implements AutoCloseable {
 
@@ -50,6 +52,7 @@ final class ReceiverSession implements AutoCloseable {
 
     private final TailraceConfig config;
     private final Connection connection;
+    private final Map<String, String> inboundOfTopic;
     private final Map<String, InboundDecoder> decoders;
     private final InboundStatus status;
     private final InboundTable table;
@@ -67,7 +70,7 @@ final class ReceiverSession implements AutoCloseable {
     private static final class Batch {
         final List<Position> advanced = new ArrayList<>();
         final List<ReceivedRow> rows = new ArrayList<>();
-        final List<String> ignoredTopics = new ArrayList<>();
+        final List<TopicPartition> ignored = new ArrayList<>();
         final List<TopicPartition> unfinished = new ArrayList<>();
         final Deadline limit = Deadline.after(DECODE_LIMIT);
         private long bytes;
@@ -76,6 +79,18 @@ final class ReceiverSession implements AutoCloseable {
             Bytes payload = row.payload();
             bytes += payload == null ? 0 : payload.length();
             rows.add(row);
+        }
+
+        /** Returns what the batch has of one partition. */
+        Batch partAt(Position next) {
+            Batch part = new Batch();
+            part.advanced.add(next);
+            rows.stream()
+                    .filter(row -> row.mark().topic().equals(next.topic())
+                            && row.mark().partition() == next.partition())
+                    .forEach(part::add);
+            ignored.stream().filter(TopicGates.partitionOf(next)::equals).forEach(part.ignored::add);
+            return part;
         }
 
         boolean isFull() {
@@ -93,6 +108,7 @@ final class ReceiverSession implements AutoCloseable {
             throws SQLException {
         this.config = config;
         this.connection = connection;
+        this.inboundOfTopic = inboundOfTopic;
         this.decoders = decoders;
         this.status = status;
         this.table = new InboundTable(connection, config.source().tables());
@@ -131,11 +147,6 @@ final class ReceiverSession implements AutoCloseable {
                     ? denied.unauthorizedTopics()
                     : decoders.keySet();
             holdTopics(topics, KafkaErrors.describe(e, config.kafka(), "Read"));
-        } catch (SQLException e) {
-            if (connection.isClosed()) {
-                throw e;
-            }
-            holdTopics(decoders.keySet(), Receiver.explain(e));
         }
         return Duration.ZERO;
     }
@@ -172,7 +183,16 @@ final class ReceiverSession implements AutoCloseable {
     }
 
     private void receive() throws SQLException {
-        ConsumerRecords<byte[], byte[]> polled = consumer.poll();
+        ConsumerRecords<byte[], byte[]> polled;
+        try {
+            polled = consumer.poll();
+        } catch (OffsetOutOfRangeException | TopicAuthorizationException | InterruptException known) {
+            throw known;
+        } catch (RuntimeException e) {
+            // Not only KafkaException: a broker's answer that the client does not expect is an IllegalStateException.
+            holdUnreadable(consumer.findCulprit(e).orElseThrow(() -> e), e);
+            return;
+        }
         Batch batch = new Batch();
         for (TopicPartition partition : consumer.assigned()) {
             Position stored = position(partition);
@@ -183,6 +203,18 @@ final class ReceiverSession implements AutoCloseable {
             }
         }
         if (!batch.advanced.isEmpty()) {
+            store(batch);
+        }
+        if (!batch.unfinished.isEmpty()) {
+            unassign(batch.unfinished);
+        }
+    }
+
+    /** If the database refuses the batch, stores each partition by itself, and holds those that it refuses again. */
+    private void store(Batch batch) throws SQLException {
+        List<TopicPartition> partitions =
+                batch.advanced.stream().map(TopicGates::partitionOf).toList();
+        try {
             Optional<List<ReceivedRow>> inserted = writer.write(batch.advanced, batch.rows);
             if (inserted.isEmpty()) {
                 unassign(consumer.assigned());
@@ -190,10 +222,40 @@ final class ReceiverSession implements AutoCloseable {
             }
             batch.advanced.forEach(position -> positions.put(TopicGates.partitionOf(position), position));
             count(batch, inserted.get());
+        } catch (SQLException e) {
+            if (connection.isClosed()) {
+                throw e;
+            }
+            if (partitions.size() > 1) {
+                for (Position next : batch.advanced) {
+                    store(batch.partAt(next));
+                }
+                return;
+            }
+            gates.hold(
+                    partitions,
+                    Receiver.explain(e)
+                            + ". If only some events fail, check the outbox's triggers and row-security policies",
+                    Duration.ZERO);
+            unassign(partitions);
         }
-        if (!batch.unfinished.isEmpty()) {
-            unassign(batch.unfinished);
-        }
+    }
+
+    /** The other partitions keep what they have fetched, so that many failing ones cannot starve them. */
+    private void holdUnreadable(TopicPartition culprit, RuntimeException failure) {
+        String reason = ("partition %d cannot be read at offset %d. %s. If its records are damaged, restore them on the"
+                        + " broker, or skip them: tailrace subscriptions seek %s --topic %s --to <time> --dry-run")
+                .formatted(
+                        culprit.partition(),
+                        position(culprit).nextOffset(),
+                        KafkaErrors.describe(failure, config.kafka(), "Read"),
+                        inboundOfTopic.get(culprit.topic()),
+                        culprit.topic());
+        gates.hold(List.of(culprit), reason, Duration.ZERO);
+        unassign(consumer.assigned().stream()
+                .filter(partition -> partition.equals(culprit)
+                        || !consumer.standsAt(partition, position(partition).nextOffset()))
+                .toList());
     }
 
     /** Adds the records' rows to the batch. Returns the position at which it had to stop; empty if it took all. */
@@ -205,7 +267,7 @@ final class ReceiverSession implements AutoCloseable {
         try {
             for (; done < records.size() && !batch.isFull(); done++) {
                 decoder.decode(records.get(done), stored.topicId())
-                        .ifPresentOrElse(batch::add, () -> batch.ignoredTopics.add(partition.topic()));
+                        .ifPresentOrElse(batch::add, () -> batch.ignored.add(partition));
             }
         } catch (RegistryUnavailableException e) {
             gates.hold(
@@ -228,7 +290,7 @@ final class ReceiverSession implements AutoCloseable {
             status.count(row.mark().topic(), row.isUnreadable() ? Outcome.UNREADABLE : Outcome.STORED, 1);
         }
         repeats.forEach((topic, count) -> status.count(topic, Outcome.REPEATED, count));
-        batch.ignoredTopics.forEach(topic -> status.count(topic, Outcome.IGNORED, 1));
+        batch.ignored.forEach(partition -> status.count(partition.topic(), Outcome.IGNORED, 1));
     }
 
     private void holdTopics(Set<String> topics, String reason) {
