@@ -1,9 +1,14 @@
 package io.tailrace.operations.subscription;
 
 import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.StoredEvent;
@@ -19,10 +24,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Loads the events of inbox rows from the raw topic, or else from the outbox unless they have secrets. Not thread-safe. */
+/**
+ * Loads the events of inbox rows from the raw topic, or else from the outbox unless they have secrets or violate their
+ * contract. Not thread-safe.
+ */
 public final class InboxEventLoader implements AutoCloseable {
 
     private static final Map<String, HeaderName> ORIGIN_COLUMNS = new LinkedHashMap<>();
@@ -44,10 +53,12 @@ public final class InboxEventLoader implements AutoCloseable {
             WHERE matching_events = 1""";
 
     private final TailraceConfig config;
+    private final Contracts contracts;
     private final RecordFetcher raw;
 
     public InboxEventLoader(TailraceConfig config) {
         this.config = config;
+        this.contracts = ContractsConfig.of(config).contracts();
         this.raw = new RecordFetcher(config.kafka(), config.topicNames().rawEvents());
     }
 
@@ -94,7 +105,26 @@ public final class InboxEventLoader implements AutoCloseable {
                         row.id(),
                         Objects.toString(row.name(), ""),
                         Objects.toString(row.orderingKey(), ""))
-                .flatMap(event -> event);
+                .flatMap(event -> event)
+                .filter(event -> !violatesContract(event));
+    }
+
+    /** The row may have been updated since the router checked it, and no router sees it on this way. */
+    private boolean violatesContract(StoredEvent event) {
+        Headers headers = event.headers();
+        Optional<RowName> name = RowName.event(headers.text(HeaderName.CE_TYPE).orElse(""))
+                .name()
+                .filter(contracts::covers);
+        if (name.isEmpty() || Received.of(headers).isPresent()) {
+            return false;
+        }
+        OptionalInt version = name.get().version(headers.intValue(HeaderName.CE_EVENTVERSION));
+        String contentType = headers.textOrNull(HeaderName.CONTENT_TYPE);
+        return version.isEmpty()
+                || contracts
+                        .check(name.get(), version.getAsInt(), contentType, event.payload())
+                        .filter(Checked::isViolated)
+                        .isPresent();
     }
 
     /**

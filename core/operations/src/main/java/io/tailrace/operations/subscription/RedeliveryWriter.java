@@ -75,7 +75,10 @@ public final class RedeliveryWriter implements AutoCloseable {
                     .put(HeaderName.REASON, Reason.ROW_GONE.text())
                     .put(HeaderName.STAGE, FailureStage.UPKEEP.text())
                     .put(HeaderName.ERROR_CLASS, "RowGone")
-                    .put(HeaderName.ERROR_MESSAGE, "neither the raw topic nor the outbox has the event any more");
+                    .put(
+                            HeaderName.ERROR_MESSAGE,
+                            "the raw topic no longer has the event, and its outbox row is gone, has secrets or"
+                                    + " violates its contract");
         }
         byte[] key = Bytes.utf8(row.orderingKey() == null ? row.id().toString() : row.orderingKey())
                 .array();

@@ -14,11 +14,15 @@ import io.tailrace.contract.format.Registry;
 import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.contract.format.SchemaStore;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Place;
 import io.tailrace.executor.FastPath;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.subscription.InboxEventLoader;
+import io.tailrace.operations.subscription.InboxRow;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.PipelineStage;
@@ -30,9 +34,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -174,6 +180,30 @@ class ContractPipelineTest {
 
             await().atMost(TIMEOUT).until(() -> !shop.app.effects().isEmpty());
             assertThat(shop.app.effectsOf("k")).containsExactly(7);
+        }
+    }
+
+    @Test
+    void upkeepTakesNoOutboxRowThatViolatesItsContract(Stack stack, @TempDir Path contracts) throws Exception {
+        writeAvro(contracts, "{\"name\": \"n\", \"type\": \"int\"}");
+        try (VerifiedPipeline shop = new VerifiedPipeline(
+                        stack, settings -> settings.with("contracts.directory", contracts.toString()));
+                InboxEventLoader loader = new InboxEventLoader(shop.parts.config());
+                Connection connection = stack.connect()) {
+            // No engine runs, so the raw topic lacks the event.
+            UUID id = shop.app.insertEvent(SOLD, "k", 7);
+            List<InboxRow> lost = List.of(new InboxRow(id, SOLD, "k", 0, 0, new Place(0, 0), 1, false));
+            assertThat(loader.load(connection, lost).get(0)).isPresent();
+
+            stack.execute("UPDATE tailrace.outbox SET payload = '{\"n\": true}'");
+            assertThat(loader.load(connection, lost).get(0)).isEmpty();
+
+            Received mark = new Received(id, "shop", "sales", 0, 0, "shop", "1", Optional.empty(), Optional.empty());
+            stack.execute(
+                    "UPDATE tailrace.outbox SET headers = '{\"%s\": \"%s\"}'".formatted(Received.HEADER, mark.text()));
+            assertThat(loader.load(connection, lost).get(0))
+                    .as("a received event is not checked")
+                    .isPresent();
         }
     }
 
