@@ -8,12 +8,16 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.formats.schema.Compiled;
 import io.tailrace.formats.schema.SecretFinder;
 import io.tailrace.formats.schema.SecretMarker;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.avro.JsonProperties;
 import org.apache.avro.Schema;
+import org.apache.avro.io.BinaryData;
 
 /** An Avro schema that is ready for use. Checking a payload is encoding it, so the two cannot disagree. Thread-safe. */
 final class CompiledAvro implements Compiled {
+
+    private static final int MAX_LENGTH_BYTES = 5;
 
     private final AvroType type;
     private final String fingerprint;
@@ -21,12 +25,16 @@ final class CompiledAvro implements Compiled {
     private final List<String> secretPaths;
     private final Source source;
 
+    /** Confluent's serializers omit the length if the whole schema is {@code bytes}, whatever its logical type. */
+    private final boolean omitsLength;
+
     CompiledAvro(Schema schema, TypeCompiler.Result compiled) {
         this.type = compiled.type();
         this.fingerprint = compiled.fingerprint();
         this.recordName = schema.getType() == Schema.Type.RECORD ? schema.getFullName() : "";
         this.secretPaths = SecretFinder.<JsonProperties>find(schema, CompiledAvro::describe);
         this.source = new Source(recordName, schema.toString(), List.of());
+        this.omitsLength = schema.getType() == Schema.Type.BYTES;
     }
 
     @Override
@@ -34,7 +42,9 @@ final class CompiledAvro implements Compiled {
         Encoding out = new Encoding(json.length(), !secretPaths.isEmpty());
         try {
             out.write(type, tree);
-            return out.result();
+            Checked checked = out.result();
+            Bytes body = checked.body();
+            return omitsLength && body != null ? Checked.fits(withoutLength(body.array())) : checked;
         } catch (Encoding.LimitException e) {
             return Checked.violates(Violation.ROOT, String.valueOf(e.getMessage()));
         }
@@ -42,7 +52,7 @@ final class CompiledAvro implements Compiled {
 
     @Override
     public Decoded decode(Bytes body) {
-        return Decoding.decode(type, body.array());
+        return Decoding.decode(type, omitsLength ? withLength(body.array()) : body.array());
     }
 
     @Override
@@ -63,6 +73,23 @@ final class CompiledAvro implements Compiled {
     @Override
     public Source source() {
         return source;
+    }
+
+    private static Bytes withoutLength(byte[] encoded) {
+        int last = 0;
+        // Every byte of a length but the last has its highest bit set.
+        while (encoded[last] < 0) {
+            last++;
+        }
+        return Bytes.of(Arrays.copyOfRange(encoded, last + 1, encoded.length));
+    }
+
+    private static byte[] withLength(byte[] content) {
+        byte[] length = new byte[MAX_LENGTH_BYTES];
+        int start = BinaryData.encodeInt(content.length, length, 0);
+        byte[] encoded = Arrays.copyOf(length, start + content.length);
+        System.arraycopy(content, 0, encoded, start, content.length);
+        return encoded;
     }
 
     private static void describe(JsonProperties fieldOrType, SecretFinder.Node<JsonProperties> node) {

@@ -21,7 +21,7 @@ class AvroDecodingTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             'string'                                               | feffffff0761           | ends too early
-            'bytes'                                                | feffffffffffffffff01   | ends too early
+            ['null','bytes']                                       | 02feffffffffffffffff01 | ends too early
             'string'                                               | 01                     | has a negative length
             'string'                                               | 02ff                   | has a string that is not UTF-8
             'int'                                                  | 0200                   | has more bytes than its schema
@@ -35,10 +35,10 @@ class AvroDecodingTest {
             {'type':'array','items':'null'}                        | ffffffffffffffffff01   | has a negative length
             {'type':'map','values':'null'}                         | 040261026100           | has a map with the same key twice
             {'type':'int','logicalType':'time-millis'}             | 01                     | has a time outside the day
-            {'type':'bytes','logicalType':'decimal','precision':2} | 00                     | has a decimal without digits
-            {'type':'bytes','logicalType':'big-decimal'}           | 0e0201ffffffff0f       | has a decimal of more than 1000
-            {'type':'bytes','logicalType':'big-decimal'}           | 0e0201feffffff0f       | has a decimal of more than 1000
-            {'type':'bytes','logicalType':'big-decimal'}           | 02020100               | has a big-decimal of the wrong
+            {'type':'bytes','logicalType':'decimal','precision':2} | ``                     | has a decimal without digits
+            {'type':'bytes','logicalType':'big-decimal'}           | 0201ffffffff0f         | has a decimal of more than 1000
+            {'type':'bytes','logicalType':'big-decimal'}           | 0201feffffff0f         | has a decimal of more than 1000
+            {'type':'bytes','logicalType':'big-decimal'}           | 02010000               | has a big-decimal of the wrong
             """)
     void malformedBytesAreUnreadable(String schema, String hex, String problem) throws Exception {
         assertThat(decoded(schema, hex)).startsWith("the Avro value " + problem);

@@ -200,6 +200,23 @@ class AvroValuesTest {
                 .isEqualTo("$: expected a payload of at most 8 MiB in Avro");
     }
 
+    @Test
+    void aSchemaThatIsJustBytesHasNoLength() throws Exception {
+        Compiled bytes = contract("'bytes'");
+        String longValue = "'" + "AQID".repeat(100) + "'";
+
+        assertThat(hex(check(bytes, "''"))).isEmpty();
+        assertThat(roundTrip(bytes, "''")).isEqualTo("''");
+        assertThat(hex(check(bytes, longValue))).isEqualTo("010203".repeat(100));
+        assertThat(roundTrip(bytes, longValue)).isEqualTo(longValue);
+        assertThat(hex(check(contract(typeOf("money")), "19.99"))).isEqualTo("07cf");
+
+        assertThat(hex(check(contract("['null','bytes']"), "'AQID'"))).isEqualTo("0206010203");
+        assertThat(hex(check(contract(order(field("b", "'bytes'"))), "{'b':'AQID'}")))
+                .isEqualTo("06010203");
+        assertThat(hex(check(contract("'string'"), "'a'"))).isEqualTo("0261");
+    }
+
     private static String typeOf(String name) {
         boolean isSchema = name.startsWith("'") || name.startsWith("[");
         return isSchema ? name : TYPES.getOrDefault(name, "{'type':'long','logicalType':'" + name + "'}");
