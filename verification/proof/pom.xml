@@ -56,6 +56,12 @@
       <groupId>io.tailrace</groupId>
       <artifactId>embedded</artifactId>
     </dependency>
+    <!-- For the contracts of the swarm's events. -->
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>tailrace-formats</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- For the control run, which uses Debezium's own resume logic. -->
     <dependency>
       <groupId>io.debezium</groupId>

@@ -50,8 +50,9 @@ public record ExecutorChildSettings(ChildSettings common, String name, boolean s
                 .set("limits", LimitedHandlers.LIMITS));
     }
 
-    public static TailraceConfig routerConfig(ChildSettings common, Path stateDirectory) {
+    public static TailraceConfig routerConfig(ChildSettings common, Path stateDirectory, Path contracts) {
         return ChildSettings.read(common.file()
+                .set("contracts.directory", contracts.toString())
                 .set("router.instance-id", "router")
                 .set("router.state-directory", stateDirectory.toString()));
     }

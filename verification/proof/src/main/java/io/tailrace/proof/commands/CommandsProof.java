@@ -17,6 +17,7 @@ import io.tailrace.proof.child.ScriptedHandler;
 import io.tailrace.proof.load.EnumCounts;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
+import io.tailrace.proof.swarm.SwarmContracts;
 import io.tailrace.proof.swarm.SwarmRounds;
 import io.tailrace.router.OutboxRouter;
 import java.io.IOException;
@@ -84,8 +85,9 @@ public final class CommandsProof {
             BooleanSupplier cancelled)
             throws IOException, SQLException {
         try (Testbed testbed = new Testbed(directory, progress, cancelled)) {
+            Path contracts = SwarmContracts.writeTo(directory.resolve("contracts"));
             TailraceConfig config =
-                    ExecutorChildSettings.routerConfig(testbed.childSettings(), directory.resolve("router"));
+                    ExecutorChildSettings.routerConfig(testbed.childSettings(), directory.resolve("router"), contracts);
             try (OutboxRouter router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC());
                     WriterPool writers = new WriterPool(testbed.sql, settings.seed())) {
                 return new CommandsProof(settings, testbed, writers, router).run(longOutage);

@@ -30,7 +30,7 @@ public final class SwarmRounds {
     private final EnumCounts<Action> performed = new EnumCounts<>(Action.class);
 
     /**
-     * @param testbed with a running engine and router, and no executor
+     * @param testbed with a running engine, a router that has the {@link SwarmContracts}, and no executor
      * @param supervise throws if the proof cannot go on
      */
     public SwarmRounds(Testbed testbed, long seed, Runnable supervise) {
@@ -44,6 +44,7 @@ public final class SwarmRounds {
         try (Connection connection = testbed.sql.connect();
                 SwarmSender sender = new SwarmSender(testbed)) {
             SwarmLedger ledger = new SwarmLedger(connection);
+            SwarmContracts.insertViolation(connection, ledger);
             try (SwarmOperator operator =
                     new SwarmOperator(testbed, connection, ledger, sender, new Random(random.nextLong()))) {
                 int round = 0;
@@ -62,6 +63,7 @@ public final class SwarmRounds {
             }
             verdict.put("swarmReceived", sender.sent());
             verdict.put("swarmActions", performed.byKey());
+            SwarmContracts.addCheck(testbed, supervise, verdict);
             ledger.addChecks(verdict);
         }
     }

@@ -43,7 +43,7 @@ final class SwarmWorkload {
             INSERT INTO tailrace.internal_command (id, command_name, ordering_key, tenant_id, payload, run_at)
             VALUES (?, ?, ?, ?, ?::json, now() + ? * interval '1 ms')""";
 
-    private static final String INSERT_EVENT =
+    static final String INSERT_EVENT =
             "INSERT INTO tailrace.outbox (id, event_name, ordering_key, tenant_id, payload) VALUES (?, ?, ?, ?, ?::json)";
 
     private static final String DECLARE =
