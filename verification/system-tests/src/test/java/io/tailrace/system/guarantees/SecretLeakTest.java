@@ -139,11 +139,8 @@ class SecretLeakTest {
         runCli("dlq", "discard", rejected.toString());
         await("scrubbed").atMost(TIMEOUT).until(() -> rowsWithSecret().equals(Set.of(dead, expired, purged, failing)));
 
-        pipeline.configure(settings -> settings.route("void.*"));
-        outputs.add(Objects.requireNonNull(parts.get(PipelineStage.ROUTER)).console());
-        ChildPart router = pipeline.startChild(PipelineStage.ROUTER);
-        parts.put(PipelineStage.ROUTER, router);
-        router.awaitReady();
+        pipeline.rewriteConfigFile(settings -> settings.route("void.*"));
+        Objects.requireNonNull(parts.get(PipelineStage.ROUTER)).awaitLine(1, "Routes changed: rules=2");
         runCli("dlq", "replay", "--id", dead.toString());
         assertDelivered(dead);
         await("scrubbed").atMost(TIMEOUT).until(() -> rowsWithSecret().equals(Set.of(expired, purged, failing)));
