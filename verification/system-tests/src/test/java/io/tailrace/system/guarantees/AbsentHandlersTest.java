@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
@@ -18,6 +19,7 @@ import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,19 +42,22 @@ class AbsentHandlersTest {
     private final List<CommandExecutor> executors = new ArrayList<>();
     private TestApplication app;
     private TestPipeline pipeline;
+    private Connection polling;
 
     @BeforeEach
     void start(Stack stack) throws SQLException {
         app = TestApplication.create(stack);
         pipeline = TestPipeline.migrated(
                 stack, settings -> settings.route("shop.*").subscription(BillingHandler.BILLING, "shop.*"));
+        polling = stack.connect();
         pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
     }
 
     @AfterEach
-    void stop() {
+    void stop() throws SQLException {
         executors.forEach(CommandExecutor::close);
         pipeline.close();
+        polling.close();
     }
 
     @Test
@@ -99,7 +104,7 @@ class AbsentHandlersTest {
                 .build());
         awaitEffects(1, 2);
         old.close();
-        await().atMost(TIMEOUT).until(() -> app.effectsOf("e").size() == 2);
+        await().atMost(TIMEOUT).until(() -> count("app.effect", "key = 'e'") == 2);
         assertThat(app.effectsOf("e")).containsExactly(1, 2);
     }
 
@@ -132,7 +137,7 @@ class AbsentHandlersTest {
         assertThat(count("tailrace.pause", "name = 'shop.order.v2'")).isOne();
 
         pipeline.stack().execute("UPDATE tailrace.pause SET probe_at = now()");
-        await().atMost(TIMEOUT).until(() -> !app.effectsOf("e").isEmpty());
+        await().atMost(TIMEOUT).until(() -> count("app.effect", "key = 'e'") > 0);
         assertThat(app.effectsOf("e")).containsExactly(2);
         assertThat(count(INBOX, "reason = 'handler-missing'")).isOne();
     }
@@ -174,11 +179,12 @@ class AbsentHandlersTest {
     }
 
     private long count(String table, String condition) throws SQLException {
-        return app.queryLong("SELECT count(*) FROM " + table + " WHERE " + condition);
+        String query = "SELECT count(*) FROM " + table + " WHERE " + condition;
+        return SqlRunner.list(polling, query, row -> row.getLong(1)).get(0);
     }
 
     private void awaitEffects(Integer... expected) throws SQLException {
-        await().atMost(TIMEOUT).until(() -> app.effectsOf("k").size() >= expected.length);
+        await().atMost(TIMEOUT).until(() -> count("app.effect", "key = 'k'") >= expected.length);
         assertThat(app.effectsOf("k")).containsExactly(expected);
     }
 

@@ -28,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -71,11 +72,15 @@ class BetweenServicesTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
+    /** For conditions that read Kafka, because each look opens new clients. */
+    private static final Duration KAFKA_POLL = Duration.ofSeconds(1);
+
     private RegistryServer registry;
     private Path contracts;
     private String topic;
     private Service shop;
     private Service billing;
+    private Connection billingSession;
     private int committed;
 
     @BeforeEach
@@ -102,6 +107,7 @@ class BetweenServicesTest {
                         .subscription(BILLING, "sales.*")
                         .with("subscriptions.billing.on-dead-letter", "halt-key"));
         billing = new Service(stack.neighbour(), receiving, () -> receiving.startAllInChild(handlers));
+        billingSession = billing.stack.connect();
     }
 
     private PipelineSettings common(PipelineSettings settings) {
@@ -110,10 +116,11 @@ class BetweenServicesTest {
     }
 
     @AfterEach
-    void stop() {
+    void stop() throws SQLException {
         registry.endOutage();
         shop.parts.close();
         billing.parts.close();
+        billingSession.close();
     }
 
     @Test
@@ -166,8 +173,8 @@ class BetweenServicesTest {
     private void restartDuringOutage() throws SQLException {
         billing.process.kill();
         commit(REFUNDED, "key-0", "");
-        patiently("the refund in the topic").until(() -> published().size() >= committed);
-        patiently("the stored ids of three schemas").until(() -> storedSchemas() >= 3);
+        awaitPublished("the refund");
+        patiently("the stored ids of three schemas").pollInterval(KAFKA_POLL).until(() -> storedSchemas() >= 3);
         registry.beginOutage();
         sell();
         shop.restart();
@@ -175,12 +182,12 @@ class BetweenServicesTest {
 
         int before = committed;
         sell();
-        patiently("all events in the topic").until(() -> published().size() >= committed);
         patiently("an event of a known schema").until(() -> latestEffect() > before);
+        awaitPublished("all events");
         patiently("the wait for the unknown schema")
-                .until(() -> billing.app.queryLong(
-                                "SELECT count(*) FROM tailrace.inbound_position WHERE waiting ILIKE '%registry%'")
-                        > 0);
+                .until(() ->
+                        pollBilling("SELECT count(*) FROM tailrace.inbound_position WHERE waiting ILIKE '%registry%'")
+                                > 0);
         assertThat(billing.app.effectsOf("key-0")).allMatch(n -> n < before - KEYS);
         registry.endOutage();
     }
@@ -262,6 +269,12 @@ class BetweenServicesTest {
                 .toList();
     }
 
+    private void awaitPublished(String events) {
+        patiently(events + " in the topic")
+                .pollInterval(KAFKA_POLL)
+                .until(() -> published().size() >= committed);
+    }
+
     private long storedSchemas() {
         return shop.stack.reader().read(shop.parts.topics().operations()).stream()
                 .map(each -> TopicReader.text(each.key()))
@@ -271,11 +284,15 @@ class BetweenServicesTest {
     }
 
     private long effectCount() throws SQLException {
-        return billing.app.queryLong("SELECT count(DISTINCT n) FROM app.effect");
+        return pollBilling("SELECT count(DISTINCT n) FROM app.effect");
     }
 
     private long latestEffect() throws SQLException {
-        return billing.app.queryLong("SELECT coalesce(max(n), 0) FROM app.effect");
+        return pollBilling("SELECT coalesce(max(n), 0) FROM app.effect");
+    }
+
+    private long pollBilling(String query) throws SQLException {
+        return SqlRunner.list(billingSession, query, row -> row.getLong(1)).get(0);
     }
 
     private void awaitAllEffects() {
@@ -284,6 +301,7 @@ class BetweenServicesTest {
 
     private DeadLetter awaitLetter(Service service, String channel) {
         return patiently("a dead letter of " + channel)
+                .pollInterval(KAFKA_POLL)
                 .until(() -> letters(service, channel), found -> !found.isEmpty())
                 .get(0);
     }

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.TimeWindow;
@@ -19,7 +20,6 @@ import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
-import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TestSize;
@@ -62,6 +62,7 @@ class SubscriptionPipelineTest {
     private static TestApplication app;
     private static TestPipeline pipeline;
     private static CommandExecutor executor;
+    private static Connection polling;
 
     @BeforeAll
     static void start(Stack given) throws SQLException {
@@ -76,12 +77,14 @@ class SubscriptionPipelineTest {
                         .subscription(BILLING, "shop.order", "shop.moved", "shop.paid", "shop.charged"));
         pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
         executor = startExecutor(METERS);
+        polling = stack.connect();
     }
 
     @AfterAll
-    static void stop() {
+    static void stop() throws SQLException {
         executor.close();
         pipeline.close();
+        polling.close();
     }
 
     @Test
@@ -164,7 +167,7 @@ class SubscriptionPipelineTest {
     /** A paused event blocks its key across a restart, and no event uses an attempt. */
     @Test
     void pausedEventsRunInOrderAfterResume() throws SQLException {
-        assertThat(runCli("subscriptions", "pause", BILLING, "shop.paid", "--why", "stocktaking"))
+        assertThat(pipeline.run("subscriptions pause " + BILLING + " shop.paid --why stocktaking"))
                 .contains("paused");
         awaitUntil("the executor has loaded the pause", () -> {
             UUID some = app.inTransaction(connection -> publish(connection, "shop.paid", null, "{\"n\":0}"));
@@ -186,9 +189,10 @@ class SubscriptionPipelineTest {
         UUID last = app.inTransaction(connection -> publish(connection, "shop.order", "p", "{\"n\":4}"));
         awaitUntil("the new event is blocked", () -> rowMatches(last, "turn = 1"));
         assertThat(app.effectsOf("p")).isEmpty();
-        assertThat(runCli("subscriptions", "held")).contains(BILLING, "shop.paid", "stocktaking");
+        assertThat(pipeline.run("subscriptions held")).contains(BILLING, "shop.paid", "stocktaking");
 
-        assertThat(runCli("subscriptions", "resume", BILLING, "shop.paid")).contains("resumed");
+        assertThat(pipeline.run("subscriptions resume " + BILLING + " shop.paid"))
+                .contains("resumed");
         awaitUntil(
                 "all events are handled",
                 () -> countCompleted(ids) == ids.size() && countCompleted(List.of(last)) == 1);
@@ -234,23 +238,17 @@ class SubscriptionPipelineTest {
                 .isEmpty();
     }
 
-    /** Runs a verb that must succeed and returns its output. */
-    private static String runCli(String... arguments) {
-        try (ChildJvm cli = pipeline.cli(arguments)) {
-            int exit = cli.awaitExit(TIMEOUT);
-            String output = String.join("\n", cli.output());
-            assertThat(exit).as(output).isZero();
-            return output;
-        }
-    }
-
     private static boolean rowMatches(UUID id, String condition) throws SQLException {
-        return app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE event_id = '" + id + "' AND " + condition)
-                == 1;
+        return countRows("event_id = '" + id + "' AND " + condition) == 1;
     }
 
     private static long countPaused(String name) throws SQLException {
-        return app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE hold = '" + name + "'");
+        return countRows("hold = '" + name + "'");
+    }
+
+    private static long countRows(String condition) throws SQLException {
+        String query = "SELECT count(*) FROM tailrace.delivery WHERE " + condition;
+        return SqlRunner.list(polling, query, row -> row.getLong(1)).get(0);
     }
 
     /** An executor leaves and rejoins while some events fail, so rebalances race with replies and claims. */
@@ -374,8 +372,7 @@ class SubscriptionPipelineTest {
 
     private static long countCompleted(List<UUID> ids) throws SQLException {
         String all = ids.stream().map(id -> "'" + id + "'").collect(Collectors.joining(","));
-        return app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE subscription = '" + BILLING
-                + "' AND status = 'COMPLETED' AND event_id IN (" + all + ")");
+        return countRows("subscription = '" + BILLING + "' AND status = 'COMPLETED' AND event_id IN (" + all + ")");
     }
 
     private static String column(UUID id, String column) throws SQLException {
