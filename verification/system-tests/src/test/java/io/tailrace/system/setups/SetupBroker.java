@@ -3,6 +3,7 @@ package io.tailrace.system.setups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.embedded.LocalPorts;
+import io.tailrace.testkit.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -196,11 +197,10 @@ final class SetupBroker {
         List<String> command = new ArrayList<>(List.of(
                 ExternalPrograms.jdkTool("java"),
                 "-Xmx512m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
                 "-Dlogback.configurationFile=" + programs.write("kafka-logback.xml", LOGGING),
                 "-cp",
                 Stream.concat(loggingAndPolicy, jars.stream()).collect(Collectors.joining(File.pathSeparator))));
+        command.addAll(ChildJvm.QUICK_START);
         command.addAll(List.of(arguments));
         return command;
     }

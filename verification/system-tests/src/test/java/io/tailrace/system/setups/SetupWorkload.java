@@ -101,7 +101,11 @@ final class SetupWorkload {
     }
 
     private void replay() throws Exception {
-
+        // The tables first, because each look at the dead letters logs in to Kafka several times.
+        for (String table : List.of("internal_command", "delivery")) {
+            String dead = "SELECT 1 FROM tailrace." + table + " WHERE status = 'DEAD'";
+            awaitUntil(table + " has a dead row", () -> !database.execute(dead).isEmpty());
+        }
         awaitDeadLetters(2);
         handlers.set("broken", Behaviour.SUCCEED);
         runAsOperator("dlq replay --all");
