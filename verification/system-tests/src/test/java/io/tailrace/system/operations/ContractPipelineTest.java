@@ -1,6 +1,7 @@
 package io.tailrace.system.operations;
 
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
 import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,13 +76,14 @@ class ContractPipelineTest {
                     .untilAsserted(() -> assertThat(
                                     shop.parts.health(PipelineStage.ROUTER).detail())
                             .contains("tailrace contracts publish"));
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(shop.parts.run("status"))
                             .contains("wait for a schema in the subject " + shop.sales + "-OrderPlaced"));
 
             int first = publish(shop);
             shop.awaitRecords(shop.sales, 2 * BACKLOG);
-            await("the id is stored")
+            awaitCostly()
+                    .alias("the id is stored")
                     .atMost(TIMEOUT)
                     .until(() -> stack.reader().read(shop.parts.topics().operations()).stream()
                             .anyMatch(record -> String.valueOf(TopicReader.text(record.key()))
@@ -171,7 +173,7 @@ class ContractPipelineTest {
             shop.awaitRecords(shop.sales, 1);
             shop.deleteRecords(shop.parts.topics().rawEvents());
             shop.startExecutor();
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(shop.parts.deadLetters().list(BILLING, DeadLetterFilter.ALL))
                             .extracting(DeadLetter::reason)
                             .containsExactly("row-gone"));
@@ -240,13 +242,13 @@ class ContractPipelineTest {
     }
 
     private static void awaitEffects(VerifiedPipeline shop, int count) throws Exception {
-        await().atMost(TIMEOUT).until(() -> shop.app.effects().size() >= BACKLOG + count);
+        await().atMost(TIMEOUT).until(() -> shop.app.queryLong("SELECT count(*) FROM app.effect") >= BACKLOG + count);
         assertThat(shop.app.effectsOf("k"))
                 .isEqualTo(IntStream.range(0, count).boxed().toList());
     }
 
     private static void awaitDeadLetter(VerifiedPipeline shop, String replays) {
-        await().atMost(TIMEOUT).untilAsserted(() -> {
+        awaitCostly().atMost(TIMEOUT).untilAsserted(() -> {
             List<DeadLetter> letters = shop.parts.deadLetters().list(Topics.EVENTS, DeadLetterFilter.ALL);
             assertThat(letters).extracting(DeadLetter::reason).containsExactly("contract-violated");
             assertThat(letters.get(0).headers().text(HeaderName.REPLAY_COUNT).orElse(""))

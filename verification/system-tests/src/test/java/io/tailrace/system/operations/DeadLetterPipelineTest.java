@@ -1,5 +1,6 @@
 package io.tailrace.system.operations;
 
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -353,7 +354,8 @@ class DeadLetterPipelineTest {
     private static Map<UUID, DeadLetter> awaitDeadLetters(String channel, Collection<UUID> rows) {
         DeadLetterFilter selection =
                 DeadLetterFilter.ofRows(rows.stream().map(UUID::toString).collect(Collectors.toSet()));
-        return await(rows.size() + " dead letters of " + channel)
+        return awaitCostly()
+                .alias(rows.size() + " dead letters of " + channel)
                 .atMost(TIMEOUT)
                 .until(() -> pipeline.deadLetters().list(channel, selection), letters -> letters.size() == rows.size())
                 .stream()

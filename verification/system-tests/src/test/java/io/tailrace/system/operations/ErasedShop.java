@@ -1,5 +1,6 @@
 package io.tailrace.system.operations;
 
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -127,7 +128,7 @@ final class ErasedShop implements AutoCloseable {
     }
 
     void awaitLetters(String tenant, int count) {
-        await("dead letters").atMost(VerifiedPipeline.TIMEOUT).until(() -> letters(tenant) == count);
+        awaitCostly().alias("dead letters").atMost(VerifiedPipeline.TIMEOUT).until(() -> letters(tenant) == count);
     }
 
     long letters(String tenant) {

@@ -3,6 +3,7 @@ package io.tailrace.system.operations;
 import static io.tailrace.system.operations.ErasedShop.DIES;
 import static io.tailrace.system.operations.ErasedShop.RETRIES;
 import static io.tailrace.system.operations.ErasedShop.SUCCEEDS;
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -302,7 +303,7 @@ class ErasureTest {
     void asksBeforeItReleasesBlockedEvents() throws Exception {
         shop.event("unrouted.event", UUID.randomUUID(), "withheld", "withheld", 1, SUCCEEDS);
         UUID blocked = shop.event("withheld", "withheld", 2, SUCCEEDS);
-        await().atMost(VerifiedPipeline.TIMEOUT)
+        awaitCostly().atMost(VerifiedPipeline.TIMEOUT)
                 .untilAsserted(() -> assertThat(shop.erase("--tenant withheld --dry-run", 0))
                         .contains("would deliver 1 event that"));
 

@@ -1,5 +1,6 @@
 package io.tailrace.system.operations;
 
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -48,7 +49,7 @@ class HistoryPipelineTest {
             app.insertCommand("a", "{\"n\":1,\"fail\":2}");
             app.insertCommand("b", "{\"n\":1,\"rejectUnless\":\"" + SECRET + "\"}");
 
-            await().atMost(TIMEOUT).untilAsserted(() -> {
+            awaitCostly().atMost(TIMEOUT).untilAsserted(() -> {
                 History history = read(pipeline);
                 assertThat(history.names())
                         .map(each -> "%s %s %s %s"
@@ -102,7 +103,7 @@ class HistoryPipelineTest {
         await().atMost(TIMEOUT).until(() -> app.queryLong(count + "hold IS NOT NULL OR announced_at IS NOT NULL") == 2);
         // A resume that overtakes the reply makes the router dispatch the row without it.
         String lanes = pipeline.stack().namespace() + ".router-parked-changelog";
-        await().atMost(TIMEOUT)
+        awaitCostly().atMost(TIMEOUT)
                 .until(() -> pipeline.stack().reader().read(lanes).stream()
                         .anyMatch(row ->
                                 String.valueOf(TopicReader.text(row.value())).contains("tailrace-due-since")));
@@ -120,7 +121,7 @@ class HistoryPipelineTest {
             pipeline.launch(PipelineStage.ENGINE, PipelineStage.ENGINE.create(pipeline.config()));
             new PauseAdmin(pipeline.config().source()).pause(EffectHandler.NAME, "ops", "stocktaking");
             awaitIncident(pipeline, Kind.PAUSED, "shop.work was paused by an operator");
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .until(() -> incidents(read(pipeline), Kind.STARTED).size() == 3);
 
             first.kill();
@@ -134,7 +135,7 @@ class HistoryPipelineTest {
             awaitIncident(pipeline, Kind.FAILED, "retention.ms");
             HistoryReader later =
                     new HistoryReader(pipeline.config(), Clock.offset(Clock.systemUTC(), Duration.ofMinutes(3)));
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(incidents(later.last(Duration.ofDays(1)), Kind.SILENT))
                             .singleElement()
                             .asString()
@@ -147,7 +148,7 @@ class HistoryPipelineTest {
     void recordsOutagesOfBothServers(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.running(stack, settings -> settings)) {
             // A wait before the recorder has seen its part ready would count as part of the start.
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .during(Duration.ofSeconds(2))
                     .until(() -> incidents(read(pipeline), Kind.STARTED).size() == 3);
             stack.kafka().stop();
@@ -156,12 +157,12 @@ class HistoryPipelineTest {
                     .until(() -> pipeline.health(PipelineStage.ROUTER).state() == Health.State.WAITING);
             stack.kafka().start();
             awaitIncident(pipeline, Kind.WAITING, "Kafka");
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .until(() -> pipeline.health(PipelineStage.ENGINE).isReady()
                             && read(pipeline).incidents().stream().noneMatch(IncidentEntry::ongoing));
 
             stack.postgres().stop();
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .until(() -> incidents(read(pipeline), Kind.WAITING).stream()
                             .anyMatch(text -> text.matches("The engine .* waits: .*")));
             stack.postgres().start();
@@ -189,7 +190,7 @@ class HistoryPipelineTest {
             pipeline.runFailing("history");
 
             stack.allowWrites(pipeline.topics().history());
-            await().atMost(TIMEOUT).until(() -> read(pipeline).total().rows() == 5);
+            awaitCostly().atMost(TIMEOUT).until(() -> read(pipeline).total().rows() == 5);
         }
     }
 
@@ -214,8 +215,7 @@ class HistoryPipelineTest {
     }
 
     private static void awaitIncident(TestPipeline pipeline, Kind kind, String text) {
-        await().atMost(TIMEOUT)
-                .pollInterval(Duration.ofMillis(500))
+        awaitCostly().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(incidents(read(pipeline), kind)).anyMatch(each -> each.contains(text)));
     }
 

@@ -12,7 +12,6 @@ import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
-import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
@@ -72,13 +71,10 @@ class RerunTest {
                     .hasSize(7);
 
             expireFirstEvent(stack, app, pipeline);
-            try (ChildJvm cli =
-                    pipeline.cli("subscriptions", "rerun", BILLING, "--since", "90d", "--dry-run", "-o", "json")) {
-                assertThat(cli.awaitExit(TIMEOUT)).isZero();
-                cli.awaitLine("nothing was written", TIMEOUT);
-                assertThat(String.join("", cli.output()).replace(" ", ""))
-                        .contains("\"rerun\":2", "\"alreadyRerun\":3", "\"notRetained\":1", "topics.raw-retention");
-            }
+            String output = pipeline.run("subscriptions rerun " + BILLING + " --since 90d --dry-run -o json");
+            assertThat(output).contains("nothing was written");
+            assertThat(output.replace(" ", ""))
+                    .contains("\"rerun\":2", "\"alreadyRerun\":3", "\"notRetained\":1", "topics.raw-retention");
         }
     }
 

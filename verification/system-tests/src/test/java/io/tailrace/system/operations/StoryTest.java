@@ -1,7 +1,7 @@
 package io.tailrace.system.operations;
 
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.client.Command;
 import io.tailrace.client.Event;
@@ -64,10 +64,10 @@ class StoryTest {
                     mode.equals("table")
                             ? "INSERT INTO tailrace.outbox (event_name, ordering_key, payload, tenant_id) VALUES ('sales.order-placed', 'customer-4711', '{\"n\": 1}', 'north')"
                             : "SELECT tailrace.emit('sales.order-placed', 'customer-4711', '{\"n\": 1}', tenant_id => 'north')");
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .until(() -> !parts.deadLetters().rowIds(Topics.COMMANDS).isEmpty());
 
-            String stuck = await().atMost(TIMEOUT)
+            String stuck = awaitCostly().atMost(TIMEOUT)
                     .until(() -> parts.run("trace customer-4711"), text -> text.contains("Delivered to"));
             assertThat(stuck)
                     .doesNotContain("\u001b")
@@ -90,7 +90,8 @@ class StoryTest {
                     .replaceAll(".*tailrace ", "");
             Instant replayedAt = Instant.now();
             parts.run(replay);
-            await("the next dead letter")
+            awaitCostly()
+                    .alias("the next dead letter")
                     .atMost(TIMEOUT)
                     .until(() -> parts.deadLetters()
                             .find(Topics.COMMANDS, field(stuck, "id"))
@@ -103,7 +104,7 @@ class StoryTest {
             isMended.set(true);
             parts.run(replay);
 
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(parts.run("trace customer-4711"))
                             .contains("3 rows in the searched time, all done", "│ └ event sales.confirmed"));
             assertThat(parts.run("rows --tenant north --status completed"))

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -212,9 +213,13 @@ class TopicChangesTest {
     }
 
     private void publish(String name, int n) throws SQLException {
-        for (int key = 1; key <= KEYS; key++) {
-            app.insertEvent(name, "k" + key, n);
-        }
+        app.inTransaction(connection -> {
+            List<UUID> ids = new ArrayList<>();
+            for (int key = 1; key <= KEYS; key++) {
+                ids.add(TestApplication.insertEvent(connection, name, "k" + key, n));
+            }
+            return ids;
+        });
     }
 
     private void awaitRouted(String topic, int perKey) throws Exception {
@@ -226,8 +231,13 @@ class TopicChangesTest {
         await().atMost(TIMEOUT)
                 .failFast(this::assertNoneFailed)
                 .until(() -> app.effects().size() >= numbers.length * KEYS);
-        for (int key = 1; key <= KEYS; key++) {
-            assertThat(app.effectsOf("k" + key)).containsExactly(numbers);
+        List<TestApplication.Effect> effects = app.effects();
+        for (int index = 1; index <= KEYS; index++) {
+            String key = "k" + index;
+            assertThat(effects)
+                    .filteredOn(effect -> key.equals(effect.key()))
+                    .map(TestApplication.Effect::n)
+                    .containsExactly(numbers);
         }
     }
 

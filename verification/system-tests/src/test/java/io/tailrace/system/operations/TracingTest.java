@@ -1,5 +1,6 @@
 package io.tailrace.system.operations;
 
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -169,7 +170,7 @@ class TracingTest {
                     .publish(
                             connection,
                             Event.of("sales.placed").json("\"t0ps3cret\"").standingAlone()));
-            await().atMost(PATIENCE)
+            awaitCostly().atMost(PATIENCE)
                     .until(() -> pipeline.run("dlq list --channel billing").contains(id.toString()));
             pipeline.run("dlq replay --channel billing --name sales.*");
 

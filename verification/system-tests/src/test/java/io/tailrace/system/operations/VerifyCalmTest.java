@@ -6,6 +6,7 @@ import static io.tailrace.operations.verify.Verdict.DISCARDED;
 import static io.tailrace.operations.verify.Verdict.UNKNOWN;
 import static io.tailrace.operations.verify.Verdict.WAITING;
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
 import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -111,7 +112,7 @@ class VerifyCalmTest {
             stack.execute("INSERT INTO tailrace.internal_command (command_name, payload)"
                     + " SELECT 'shop.work', json_build_object('n', n) FROM generate_series(1, 20) n");
 
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(pipeline.report().notes())
                             .anyMatch(note -> note.endsWith("of commands: waiting for the limit daily")));
             assertThat(pipeline.parts.run("commands count")).contains("limited by daily (rate 1/d): ");
@@ -129,7 +130,7 @@ class VerifyCalmTest {
             UUID dead = pipeline.app.insertEvent("invalid", null, 1);
             stack.execute("INSERT INTO tailrace.internal_command (command_name) VALUES ('shop.unhandled')");
             pipeline.awaitClean(Topics.EVENTS, Map.of(DEAD, 1L));
-            await().atMost(TIMEOUT)
+            awaitCostly().atMost(TIMEOUT)
                     .untilAsserted(
                             () -> assertThat(pipeline.report().notes())
                                     .containsExactlyInAnyOrder(
