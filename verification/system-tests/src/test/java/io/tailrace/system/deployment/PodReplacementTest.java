@@ -29,13 +29,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the workloads of {@code deploy/kubernetes} as processes, and replaces their pods as Kubernetes does. */
 @RealParts
 class PodReplacementTest {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    /** As long as the startup probe waits, because several JVMs start at once, perhaps on a busy machine. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
     private static final long SEED = 20_260_101L;
     private static final int MILLIS_PER_ROW = 10;
     private static final int SLOW_KEYS = 8;
@@ -55,6 +59,14 @@ class PodReplacementTest {
     private int polls;
     private int slowCommands;
     private int failingCommands;
+
+    @RegisterExtension
+    final TestExecutionExceptionHandler printPodLogs = (context, failure) -> {
+        for (PodProcess pod : started) {
+            System.out.println(pod.name() + ":\n" + pod.log());
+        }
+        throw failure;
+    };
 
     @BeforeEach
     void migrate(Stack given) throws Exception {
