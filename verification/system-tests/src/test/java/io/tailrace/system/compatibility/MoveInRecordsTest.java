@@ -102,11 +102,10 @@ class MoveInRecordsTest {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings.secret("events", "*", "b"));
                 ChildJvm worker = debezium.start();
                 Connection connection = stack.connect()) {
-            pipeline.start(PipelineStage.ROUTER);
             debezium.awaitCaughtUp(worker);
             // Without an engine the database is idle, and the connectors have no heartbeats.
             SETS.forEach(set -> pipeline.run(debezium.moveIn(set.table)));
-            pipeline.start(PipelineStage.ENGINE);
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             Sql.run(connection, "SET TimeZone = 'America/St_Johns'; SET bytea_output = escape");
             for (OptionSet set : SETS) {
                 // Both publish from here on.
