@@ -21,7 +21,6 @@ import io.tailrace.schema.Scope;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
-import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
@@ -105,9 +104,7 @@ class ServerSettingsTest {
             withPort(pipeline.stop(PipelineStage.ENGINE), stack.postgres().port())
                     .start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             runWorkload(stack, withPort(pipeline, port).start(PipelineStage.EXECUTOR));
-            try (ChildJvm check = pipeline.cli("db", "check")) {
-                assertThat(check.awaitExit(TIMEOUT)).as("%s", check.output()).isZero();
-            }
+            pipeline.run("db check");
             pipeline.stop(PipelineStage.ENGINE);
             await().atMost(TIMEOUT)
                     .until(() -> TestApplication.attach(stack)
@@ -193,12 +190,12 @@ class ServerSettingsTest {
             app.insertCommand("k", "{\"n\":%d,\"fail\":0,\"sleepMs\":0}".formatted(n));
         }
         await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(app.effectsOf("k")).hasSize(10).isSorted());
+        await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(stack.reader().read(pipeline.destination("a")))
                         .extracting(record -> new String(record.value(), StandardCharsets.UTF_8))
                         .containsExactly("Hello!", "Hello"));
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(app.effectsOf("k")).hasSize(10).isSorted());
         assertThat(app.queryString("SELECT string_agg(DISTINCT seen, ' | ') FROM app.effect"))
                 .isEqualTo("read committed/local/1-2/app, tailrace, pg_catalog");
         CommandAdmin commands = new CommandAdmin(pipeline.config().source());
