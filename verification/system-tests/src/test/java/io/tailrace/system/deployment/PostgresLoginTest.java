@@ -61,6 +61,7 @@ class PostgresLoginTest {
         files = directory;
         generateCertificate();
         server = EmbeddedPostgres.builder()
+                .setting("fsync", "off")
                 .setting("ssl", "on")
                 .setting("ssl_cert_file", path("both.crt"))
                 .setting("ssl_ca_file", path("both.crt"))
