@@ -80,6 +80,8 @@ class OldestLibrariesTest {
         Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xverify:remote",
+                        "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
                         "-cp",
                         "target/oldest-libraries/*" + File.pathSeparator + JavaProcess.CLASS_PATH,
                         OldestLibrariesTest.class.getName())
@@ -90,20 +92,32 @@ class OldestLibrariesTest {
     }
 
     /** Links every class, which reflection does without initializing it. */
-    public static void main(String[] arguments) throws ClassNotFoundException {
-        for (JavaClass ours : ourClasses()) {
-            if (!ours.getName().equals(OPTIONAL)) {
-                var unused = Class.forName(ours.getName(), false, ClassLoader.getSystemClassLoader())
-                        .getDeclaredConstructors();
+    public static void main(String[] arguments) throws IOException, ClassNotFoundException {
+        List<String> names = new ArrayList<>();
+        for (Path directory : classDirectories()) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                files.map(file -> directory.relativize(file).toString().replace(File.separatorChar, '.'))
+                        .filter(name -> name.endsWith(".class"))
+                        .forEach(name -> names.add(name.substring(0, name.lastIndexOf('.'))));
             }
+        }
+        if (!names.remove(OPTIONAL)) {
+            throw new IllegalStateException("The class files lack " + OPTIONAL);
+        }
+        for (String name : names) {
+            var unused = Class.forName(name, false, ClassLoader.getSystemClassLoader())
+                    .getDeclaredConstructors();
         }
     }
 
     private static JavaClasses ourClasses() {
-        return new ClassFileImporter()
-                .importPaths(MODULES.stream()
-                        .map(module -> RepositoryFiles.path(module + "/target/classes"))
-                        .toList());
+        return new ClassFileImporter().importPaths(classDirectories());
+    }
+
+    private static List<Path> classDirectories() {
+        return MODULES.stream()
+                .map(module -> RepositoryFiles.path(module + "/target/classes"))
+                .toList();
     }
 
     private static URLClassLoader oldestLibraries() throws IOException {
