@@ -27,7 +27,7 @@ const values = {}
 let url
 
 function start(program, ...args) {
-  const env = { ...process.env, TAILRACE_JAVA_OPTS: '-XX:TieredStopAtLevel=1' }
+  const env = { ...process.env, TAILRACE_JAVA_OPTS: process.env.QUICK_START }
   const child = Object.assign(spawn(program, args, { env }), { log: '' })
   for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text) => (child.log += text))
   child.ended = once(child, 'close')
@@ -64,7 +64,7 @@ function configure(contracts) {
 }
 
 async function startRegistry() {
-  const options = ['-Xmx256m', '-XX:TieredStopAtLevel=1', '-Dquarkus.http.host=127.0.0.1', '-Dquarkus.http.port=0']
+  const options = ['-Xmx256m', ...process.env.QUICK_START.split(' '), '-Dquarkus.http.host=127.0.0.1', '-Dquarkus.http.port=0']
   const registry = start('java', ...options, '-jar', process.env.REGISTRY_JAR)
   const address = () => registry.log.match(/Listening on: (http:\S+)\s/)?.[1]
   await whileRuns(registry, address)

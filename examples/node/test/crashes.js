@@ -9,8 +9,7 @@ import { Webhook } from 'standardwebhooks'
 
 const CUSTOMERS = ['ada', 'bob', 'cleo']
 const newSecret = () => `whsec_${randomBytes(32).toString('base64')}`
-// The executors are too short-lived to benefit from the C2 compiler.
-const env = { TAILRACE_JAVA_OPTS: '-XX:TieredStopAtLevel=1', ...process.env, WEBHOOK_SECRET: newSecret(), PORT: '0' }
+const env = { TAILRACE_JAVA_OPTS: process.env.QUICK_START ?? '', ...process.env, WEBHOOK_SECRET: newSecret(), PORT: '0' }
 const running = new Map()
 const logs = { service: '', executor: '' }
 const db = new pg.Client()

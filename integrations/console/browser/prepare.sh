@@ -1,6 +1,9 @@
 # Finds the browser, installs the packages and builds Tailrace, for the scripts in this directory.
 # shellcheck shell=sh
 
+# shellcheck source=.ci/quick-start.sh
+. ../../../.ci/quick-start.sh
+
 fail() {
     echo "$1" >&2
     exit 1

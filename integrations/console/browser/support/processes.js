@@ -19,7 +19,7 @@ export const launchOptions = {
 
 /** Runs a verb that serves the console. Resolves when it has printed `ready`, whose first group is the address. */
 export async function startTailrace(args, ready, environment = {}) {
-  const env = {...process.env, TAILRACE_JAVA_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC', ...environment};
+  const env = {...process.env, TAILRACE_JAVA_OPTS: process.env.QUICK_START, ...environment};
   const child = spawn(`${repository}tailrace`, args, {env, stdio: ['ignore', 'pipe', 'pipe']});
   const exited = once(child, 'exit');
   const kill = () => child.kill();
@@ -73,7 +73,8 @@ export function compileHandlers(directory, file, services) {
   const javac = process.env.JAVA_HOME ? `${process.env.JAVA_HOME}/bin/javac` : 'javac';
   const source = `${repository}integrations/console/browser/support/${file}.java`;
   const classes = `${directory}/handlers`;
-  execFileSync(javac, ['--release', '17', '-proc:none', '-cp', `${repository}cli/target/tailrace/lib/*`, '-d', classes, source]);
+  const jvm = process.env.QUICK_START.split(' ').map((option) => `-J${option}`);
+  execFileSync(javac, [...jvm, '--release', '17', '-proc:none', '-cp', `${repository}cli/target/tailrace/lib/*`, '-d', classes, source]);
   fs.mkdirSync(`${classes}/META-INF/services`, {recursive: true});
   for (const [type, names] of Object.entries(services)) {
     fs.writeFileSync(`${classes}/META-INF/services/io.tailrace.executor.handler.${type}`, names.join('\n'));
