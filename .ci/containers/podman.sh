@@ -23,8 +23,6 @@ start_private_podman() {
     trap 'exit 143' INT TERM
     remove_leftovers
     start_service
-    run_health_checks >/dev/null 2>&1 9>&- &
-    health_checks=$!
     configure_testcontainers
 }
 
@@ -100,10 +98,11 @@ start_service() {
 }
 
 # Podman leaves health checks to systemd's timers, which a build machine may lack.
-run_health_checks() {
+start_health_checks() {
     while sleep 5 && kill -0 $$; do
         podman ps --quiet --filter health=starting --filter health=unhealthy | xargs -r -n 1 podman healthcheck run || true
-    done
+    done >/dev/null 2>&1 9>&- &
+    health_checks=$!
 }
 
 # Published ports exist only in the namespace. CONTAINER_JAVA starts a test's JVM there, while Maven can still download.
