@@ -41,13 +41,14 @@ public final class InProcessCli {
             String arguments, Path config, int expectedExitCode, Function<Writer, PrintWriter> stream) {
         List<String> all = new ArrayList<>(List.of(arguments.split(" ")));
         all.addAll(List.of("--config", config.toString()));
+        String[] words = all.toArray(String[]::new);
         StringWriter output = new StringWriter();
-        int exitCode = Tailrace.commandLine()
+        int exitCode = Tailrace.commandLine(words)
                 // The default strategy would change the log levels of this JVM.
                 .setExecutionStrategy(new CommandLine.RunLast())
                 .setOut(stream.apply(output))
                 .setErr(stream.apply(output))
-                .execute(all.toArray(String[]::new));
+                .execute(words);
         assertThat(exitCode)
                 .withFailMessage("`%s` exited with code %d: %s", arguments, exitCode, output)
                 .isEqualTo(expectedExitCode);
