@@ -69,6 +69,8 @@
     <test.forks>1</test.forks>
     <!-- The same for the profiles ci and long, whose tests mostly wait for leases and server restarts. -->
     <test.forks.slow>${test.forks}</test.forks.slow>
+    <!-- The order of test classes. That of the file system varies, and could run a slow class last while other forks idle. -->
+    <test.order>alphabetical</test.order>
     <!-- Further JVM options for tests. -->
     <test.options/>
     <!-- Whether the tests' temporary files go to /dev/shm, if that has room. The build then sets the option below. -->
@@ -706,8 +708,7 @@
           <configuration>
             <!-- Forks are reused, so that their test classes share one PostgreSQL server and one broker. -->
             <reuseForks>true</reuseForks>
-            <!-- File system order varies, and could run a slow class last while the other forks are idle. -->
-            <runOrder>alphabetical</runOrder>
+            <runOrder>${test.order}</runOrder>
             <!-- Test JVMs are too short-lived to benefit from the C2 compiler, and spend much time loading classes.
                  The processes of the proofs and the demo still verify bytecode.
                  Without C2, the default code cache has only 48 MiB. Huge pages save page faults, which are slow in

@@ -19,6 +19,8 @@
     <!-- This module is built when most others have finished. -->
     <test.forks>2</test.forks>
     <test.forks.slow>3</test.forks.slow>
+    <!-- The packages setups and simulation have the longest classes, and nothing else runs beside this module's end. -->
+    <test.order>reversealphabetical</test.order>
     <!-- This module has only tests, which use the transitive dependencies of cli. -->
     <analyze.skip>true</analyze.skip>
     <publish.skip>true</publish.skip>

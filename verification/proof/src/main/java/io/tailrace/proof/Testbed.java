@@ -9,6 +9,7 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.embedded.harness.BrokerJvm;
+import io.tailrace.embedded.harness.JavaProcess;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.TopicScan;
 import io.tailrace.embedded.harness.Wait;
@@ -179,8 +180,9 @@ public final class Testbed implements AutoCloseable {
     }
 
     private ProofProcess start(String name, Class<?> main, List<String> options, List<String> arguments) {
-        // -Xlog:disable silences the warnings about an unusable archive.
-        List<String> command = new ArrayList<>(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xlog:disable"));
+        List<String> command = new ArrayList<>(JavaProcess.SHORT_LIFE);
+        // Silences the warnings about an unusable archive.
+        command.add("-Xlog:disable");
         command.addAll(options);
         command.add("-Dlogback.configurationFile=io/tailrace/proof/child-logback.xml");
         command.add(main.getName());

@@ -22,6 +22,13 @@ public class JavaProcess implements AutoCloseable {
     /** The class path of this JVM. */
     public static final String CLASS_PATH = System.getProperty("java.class.path");
 
+    /**
+     * Options for a JVM that is too short-lived to benefit from the C2 compiler. Without that compiler the code cache would
+     * shrink, and each growth of the metaspace would cost a full collection.
+     */
+    public static final List<String> SHORT_LIFE = List.of(
+            "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=128m", "-XX:MetaspaceSize=128m");
+
     protected static final Duration EXIT_TIMEOUT = Duration.ofMinutes(2);
 
     private static final int TAIL_LINES = 60;

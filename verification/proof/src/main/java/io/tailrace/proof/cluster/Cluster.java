@@ -216,7 +216,7 @@ final class Cluster implements AutoCloseable {
     private JavaProcess launch(String name, Class<?> main, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of("-Xmx512m"));
         if (QUICK_COMPILER_ONLY) {
-            command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+            command.addAll(JavaProcess.SHORT_LIFE);
             // Verifying the libraries' classes takes much of a start.
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
         }
