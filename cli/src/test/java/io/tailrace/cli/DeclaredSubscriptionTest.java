@@ -27,6 +27,7 @@ import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -128,6 +129,7 @@ class DeclaredSubscriptionTest {
                 "topics: {partitions: 1}\nredact: {events: {'*': [card]}}\nretention: {done: 0s}");
         TailraceConfig config = migrate(stack, file);
         Duration pace = Duration.ofSeconds(2);
+        Duration never = Duration.ofHours(1);
         Clock later = Clock.offset(Clock.systemUTC(), config.retention().dead().plusDays(1));
         var meters = new SimpleMeterRegistry();
         var lines = new ListAppender<ILoggingEvent>();
@@ -135,8 +137,7 @@ class DeclaredSubscriptionTest {
         lines.start();
         Logger log = (Logger) LoggerFactory.getLogger(Upkeep.class.getPackageName());
         log.addAppender(lines);
-        try (Upkeep upkeep =
-                new Upkeep(config, new Rhythm(pace, pace, Duration.ofHours(1), pace, pace), meters, later)) {
+        try (Upkeep upkeep = new Upkeep(config, new Rhythm(never, never, never, pace, pace), meters, later)) {
             upkeep.start();
             WAIT.until(() -> meters.get("tailrace.upkeep.active").gauge().value() == 1);
             try (Tailrace application =
@@ -249,7 +250,8 @@ class DeclaredSubscriptionTest {
         return config;
     }
 
-    private Path write(Stack stack, String name, String brokers, String more) throws IOException {
+    private Path write(Stack stack, String name, String brokers, String more) throws IOException, SQLException {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         String text = """
                 namespace: %s
                 source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, sslmode: disable}
