@@ -6,9 +6,6 @@ import static org.springframework.transaction.support.TransactionSynchronization
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.contract.name.TableNames;
-import io.tailrace.schema.Schema;
-import io.tailrace.schema.Scope;
 import io.tailrace.spring.BacklogApplication.Action;
 import io.tailrace.spring.BacklogApplication.Completion;
 import io.tailrace.spring.BacklogApplication.Jobs;
@@ -19,7 +16,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -107,9 +103,7 @@ class SpringBacklogTest {
 
         @BeforeAll
         void start(Stack stack, @TempDir Path state) throws SQLException {
-            try (Connection connection = stack.connect()) {
-                Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, TailraceTemplateTest.ownership(stack));
-            }
+            TailraceTemplateTest.migrate(stack);
             stack.execute(BacklogApplication.SCHEMA);
             context = new SpringApplicationBuilder(sources)
                     .web(WebApplicationType.NONE)

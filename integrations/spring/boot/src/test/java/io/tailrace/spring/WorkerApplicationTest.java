@@ -10,16 +10,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Namespace;
-import io.tailrace.contract.name.TableNames;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.method.OnCommand;
 import io.tailrace.executor.method.OnEvent;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.parts.PartType;
-import io.tailrace.schema.Ownership;
-import io.tailrace.schema.Schema;
-import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;
@@ -90,7 +85,7 @@ class WorkerApplicationTest {
 
     @Test
     void handlersBeginAfterTheRunnersAndKeepTheJvmAlive(Stack stack) throws Exception {
-        migrate(stack);
+        TailraceTemplateTest.migrate(stack);
         List<Thread> before = keepAliveThreads();
         ThrowingConsumer<ApplicationContext> runner = context -> {
             var waiting = new Health(Health.State.WAITING, "handlers begin when the application is ready");
@@ -116,7 +111,7 @@ class WorkerApplicationTest {
     @Test
     @Tag("ci")
     void allPartsServeARunnerThatWaitsForAHandler(Stack stack, @TempDir Path state) throws Exception {
-        migrate(stack);
+        TailraceTemplateTest.migrate(stack);
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('sales.order-placed')");
         List<Thread> before = keepAliveThreads();
         ThrowingConsumer<ApplicationContext> runner = context -> assertThat(
@@ -138,7 +133,7 @@ class WorkerApplicationTest {
     @Test
     @Tag("ci")
     void shutdownLetsASlowHandlerCommitWhileTheWebServerDrains(Stack stack, @TempDir Path state) throws Exception {
-        migrate(stack);
+        TailraceTemplateTest.migrate(stack);
         stack.execute("INSERT INTO tailrace.internal_command (command_name) VALUES ('slow')");
         try (var context = start(
                         stack,
@@ -211,15 +206,5 @@ class WorkerApplicationTest {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().equals("tailrace-keep-alive") && !thread.isDaemon())
                 .toList();
-    }
-
-    private static void migrate(Stack stack) throws SQLException {
-        try (Connection connection = stack.connect()) {
-            Schema.migrate(
-                    connection,
-                    TableNames.DEFAULT,
-                    Scope.ALL,
-                    Ownership.of(new Namespace(stack.namespace()), stack.database()));
-        }
     }
 }
