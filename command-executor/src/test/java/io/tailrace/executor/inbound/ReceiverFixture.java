@@ -157,8 +157,10 @@ final class ReceiverFixture implements AutoCloseable {
         Path segment;
         try (Admin admin = stack.admin()) {
             int broker = admin.describeCluster().nodes().get().iterator().next().id();
-            var directories = admin.describeLogDirs(List.of(broker)).allDescriptions().get();
-            String directory = directories.values().iterator().next().keySet().iterator().next();
+            var directories =
+                    admin.describeLogDirs(List.of(broker)).allDescriptions().get();
+            String directory =
+                    directories.values().iterator().next().keySet().iterator().next();
             segment = Path.of(directory, topic(topic) + "-" + partition, "0".repeat(20) + ".log");
             assumeTrue(Files.isDirectory(Path.of(directory)), "the broker's files are in a container");
         }

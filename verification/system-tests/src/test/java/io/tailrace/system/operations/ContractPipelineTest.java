@@ -76,7 +76,8 @@ class ContractPipelineTest {
                     .untilAsserted(() -> assertThat(
                                     shop.parts.health(PipelineStage.ROUTER).detail())
                             .contains("tailrace contracts publish"));
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(shop.parts.run("status"))
                             .contains("wait for a schema in the subject " + shop.sales + "-OrderPlaced"));
 
@@ -173,7 +174,8 @@ class ContractPipelineTest {
             shop.awaitRecords(shop.sales, 1);
             shop.deleteRecords(shop.parts.topics().rawEvents());
             shop.startExecutor();
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(shop.parts.deadLetters().list(BILLING, DeadLetterFilter.ALL))
                             .extracting(DeadLetter::reason)
                             .containsExactly("row-gone"));

@@ -303,7 +303,8 @@ class ErasureTest {
     void asksBeforeItReleasesBlockedEvents() throws Exception {
         shop.event("unrouted.event", UUID.randomUUID(), "withheld", "withheld", 1, SUCCEEDS);
         UUID blocked = shop.event("withheld", "withheld", 2, SUCCEEDS);
-        awaitCostly().atMost(VerifiedPipeline.TIMEOUT)
+        awaitCostly()
+                .atMost(VerifiedPipeline.TIMEOUT)
                 .untilAsserted(() -> assertThat(shop.erase("--tenant withheld --dry-run", 0))
                         .contains("would deliver 1 event that"));
 

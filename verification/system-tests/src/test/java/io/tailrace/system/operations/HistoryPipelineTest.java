@@ -103,7 +103,8 @@ class HistoryPipelineTest {
         await().atMost(TIMEOUT).until(() -> app.queryLong(count + "hold IS NOT NULL OR announced_at IS NOT NULL") == 2);
         // A resume that overtakes the reply makes the router dispatch the row without it.
         String lanes = pipeline.stack().namespace() + ".router-parked-changelog";
-        awaitCostly().atMost(TIMEOUT)
+        awaitCostly()
+                .atMost(TIMEOUT)
                 .until(() -> pipeline.stack().reader().read(lanes).stream()
                         .anyMatch(row ->
                                 String.valueOf(TopicReader.text(row.value())).contains("tailrace-due-since")));
@@ -121,7 +122,8 @@ class HistoryPipelineTest {
             pipeline.launch(PipelineStage.ENGINE, PipelineStage.ENGINE.create(pipeline.config()));
             new PauseAdmin(pipeline.config().source()).pause(EffectHandler.NAME, "ops", "stocktaking");
             awaitIncident(pipeline, Kind.PAUSED, "shop.work was paused by an operator");
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .until(() -> incidents(read(pipeline), Kind.STARTED).size() == 3);
 
             first.kill();
@@ -135,7 +137,8 @@ class HistoryPipelineTest {
             awaitIncident(pipeline, Kind.FAILED, "retention.ms");
             HistoryReader later =
                     new HistoryReader(pipeline.config(), Clock.offset(Clock.systemUTC(), Duration.ofMinutes(3)));
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(incidents(later.last(Duration.ofDays(1)), Kind.SILENT))
                             .singleElement()
                             .asString()
@@ -148,7 +151,8 @@ class HistoryPipelineTest {
     void recordsOutagesOfBothServers(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.running(stack, settings -> settings)) {
             // A wait before the recorder has seen its part ready would count as part of the start.
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .during(Duration.ofSeconds(2))
                     .until(() -> incidents(read(pipeline), Kind.STARTED).size() == 3);
             stack.kafka().stop();
@@ -157,12 +161,14 @@ class HistoryPipelineTest {
                     .until(() -> pipeline.health(PipelineStage.ROUTER).state() == Health.State.WAITING);
             stack.kafka().start();
             awaitIncident(pipeline, Kind.WAITING, "Kafka");
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .until(() -> pipeline.health(PipelineStage.ENGINE).isReady()
                             && read(pipeline).incidents().stream().noneMatch(IncidentEntry::ongoing));
 
             stack.postgres().stop();
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .until(() -> incidents(read(pipeline), Kind.WAITING).stream()
                             .anyMatch(text -> text.matches("The engine .* waits: .*")));
             stack.postgres().start();
@@ -215,7 +221,8 @@ class HistoryPipelineTest {
     }
 
     private static void awaitIncident(TestPipeline pipeline, Kind kind, String text) {
-        awaitCostly().atMost(TIMEOUT)
+        awaitCostly()
+                .atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(incidents(read(pipeline), kind)).anyMatch(each -> each.contains(text)));
     }
 

@@ -64,10 +64,12 @@ class StoryTest {
                     mode.equals("table")
                             ? "INSERT INTO tailrace.outbox (event_name, ordering_key, payload, tenant_id) VALUES ('sales.order-placed', 'customer-4711', '{\"n\": 1}', 'north')"
                             : "SELECT tailrace.emit('sales.order-placed', 'customer-4711', '{\"n\": 1}', tenant_id => 'north')");
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .until(() -> !parts.deadLetters().rowIds(Topics.COMMANDS).isEmpty());
 
-            String stuck = awaitCostly().atMost(TIMEOUT)
+            String stuck = awaitCostly()
+                    .atMost(TIMEOUT)
                     .until(() -> parts.run("trace customer-4711"), text -> text.contains("Delivered to"));
             assertThat(stuck)
                     .doesNotContain("\u001b")
@@ -104,7 +106,8 @@ class StoryTest {
             isMended.set(true);
             parts.run(replay);
 
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(parts.run("trace customer-4711"))
                             .contains("3 rows in the searched time, all done", "│ └ event sales.confirmed"));
             assertThat(parts.run("rows --tenant north --status completed"))

@@ -170,7 +170,8 @@ class TracingTest {
                     .publish(
                             connection,
                             Event.of("sales.placed").json("\"t0ps3cret\"").standingAlone()));
-            awaitCostly().atMost(PATIENCE)
+            awaitCostly()
+                    .atMost(PATIENCE)
                     .until(() -> pipeline.run("dlq list --channel billing").contains(id.toString()));
             pipeline.run("dlq replay --channel billing --name sales.*");
 

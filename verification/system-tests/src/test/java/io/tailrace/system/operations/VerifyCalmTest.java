@@ -112,7 +112,8 @@ class VerifyCalmTest {
             stack.execute("INSERT INTO tailrace.internal_command (command_name, payload)"
                     + " SELECT 'shop.work', json_build_object('n', n) FROM generate_series(1, 20) n");
 
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(pipeline.report().notes())
                             .anyMatch(note -> note.endsWith("of commands: waiting for the limit daily")));
             assertThat(pipeline.parts.run("commands count")).contains("limited by daily (rate 1/d): ");
@@ -130,7 +131,8 @@ class VerifyCalmTest {
             UUID dead = pipeline.app.insertEvent("invalid", null, 1);
             stack.execute("INSERT INTO tailrace.internal_command (command_name) VALUES ('shop.unhandled')");
             pipeline.awaitClean(Topics.EVENTS, Map.of(DEAD, 1L));
-            awaitCostly().atMost(TIMEOUT)
+            awaitCostly()
+                    .atMost(TIMEOUT)
                     .untilAsserted(
                             () -> assertThat(pipeline.report().notes())
                                     .containsExactlyInAnyOrder(
