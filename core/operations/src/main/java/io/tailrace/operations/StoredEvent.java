@@ -1,13 +1,19 @@
 package io.tailrace.operations;
 
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.format.Contracts;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +46,23 @@ public record StoredEvent(Headers headers, @Nullable Bytes payload) {
     static Optional<Headers> readHeaders(@Nullable String json) {
         HeadersColumn column = HeadersColumn.parse(json);
         return column.isReadable() ? Optional.of(column.toHeaders()) : Optional.empty();
+    }
+
+    /** Whether a router with these contracts would refuse the payload. The headers must include the name. */
+    public boolean violates(Contracts contracts) {
+        Optional<RowName> name = RowName.event(headers.text(HeaderName.CE_TYPE).orElse(""))
+                .name()
+                .filter(contracts::covers);
+        if (name.isEmpty() || Received.of(headers).isPresent()) {
+            return false;
+        }
+        OptionalInt version = name.get().version(headers.intValue(HeaderName.CE_EVENTVERSION));
+        String contentType = headers.textOrNull(HeaderName.CONTENT_TYPE);
+        return version.isEmpty()
+                || contracts
+                        .check(name.get(), version.getAsInt(), contentType, payload)
+                        .filter(Checked::isViolated)
+                        .isPresent();
     }
 
     public int payloadBytes() {

@@ -1,7 +1,9 @@
 package io.tailrace.operations.reconcile;
 
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
@@ -166,9 +168,15 @@ final class InboxReconciler {
                 .filter(event -> isInOutbox.getOrDefault(event.row().id(), false)
                         || Received.of(event.content().headers()).isPresent())
                 .toList();
-        unhandled += selected.size();
         notInOutbox += isInOutbox.size() - selected.size();
-        return selected;
+        // A refused event has no dead letter from its replay until the router has refused it again.
+        Contracts contracts = ContractsConfig.of(config).contracts();
+        List<Event> fitting = selected.stream()
+                .filter(event -> !event.content().violates(contracts))
+                .toList();
+        unhandled += fitting.size();
+        unreadable += selected.size() - fitting.size();
+        return fitting;
     }
 
     /** Creates pending inbox rows, which keep newer events of their keys waiting, and sends their events. */

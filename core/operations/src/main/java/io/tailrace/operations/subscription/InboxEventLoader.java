@@ -3,12 +3,9 @@ package io.tailrace.operations.subscription;
 import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.format.Checked;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.header.Received;
-import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.StoredEvent;
@@ -24,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -106,25 +102,8 @@ public final class InboxEventLoader implements AutoCloseable {
                         Objects.toString(row.name(), ""),
                         Objects.toString(row.orderingKey(), ""))
                 .flatMap(event -> event)
-                .filter(event -> !violatesContract(event));
-    }
-
-    /** The row may have been updated since the router checked it, and no router sees it on this way. */
-    private boolean violatesContract(StoredEvent event) {
-        Headers headers = event.headers();
-        Optional<RowName> name = RowName.event(headers.text(HeaderName.CE_TYPE).orElse(""))
-                .name()
-                .filter(contracts::covers);
-        if (name.isEmpty() || Received.of(headers).isPresent()) {
-            return false;
-        }
-        OptionalInt version = name.get().version(headers.intValue(HeaderName.CE_EVENTVERSION));
-        String contentType = headers.textOrNull(HeaderName.CONTENT_TYPE);
-        return version.isEmpty()
-                || contracts
-                        .check(name.get(), version.getAsInt(), contentType, event.payload())
-                        .filter(Checked::isViolated)
-                        .isPresent();
+                // The row may have been updated since the router checked it, and no router sees it on this way.
+                .filter(event -> !event.violates(contracts));
     }
 
     /**

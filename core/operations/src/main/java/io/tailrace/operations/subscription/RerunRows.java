@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -35,6 +36,9 @@ final class RerunRows {
                 WHEN d.status <> 'COMPLETED' THEN 'NOT_COMPLETED'
                 WHEN d.rerun >= a.round THEN 'ALREADY_RERUN' ELSE 'RERUN' END
             FROM a, e, %s d""");
+
+    private static final String SAME_RECORD =
+            EVENTS.formatted("SELECT d.event_id, d.turn, 'RERUN' FROM a, e, %s d") + "AND d.raw_offset = e.raw_offset";
 
     /** Sets not_before, so that upkeep does not treat the reopened row as overdue at once. */
     private static final String REOPEN =
@@ -94,6 +98,11 @@ final class RerunRows {
     /** Returns the outcome that a rerun would have for each event with an inbox row. */
     Map<UUID, State> read(List<InboxRow> events) throws SQLException {
         return query(READ, events);
+    }
+
+    /** Returns the ids whose inbox row stands for this very raw record, and not for another one with its id. */
+    Set<UUID> findSameRecords(List<InboxRow> events) throws SQLException {
+        return query(SAME_RECORD, events).keySet();
     }
 
     /**

@@ -1,16 +1,20 @@
 package io.tailrace.operations.subscription;
 
+import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.subscription.RawEventScan.Event;
 import java.sql.SQLException;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -79,17 +83,18 @@ public final class SubscriptionRerun {
             Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
             try (RawEventScan scan = new RawEventScan(config, subscription)) {
                 long notRetained = rows.countExpired(scan.startOffsets(), window)
-                        + scan.read(window, events -> {
+                        + scan.read(window, found -> {
+                            List<Event> events = withoutNewViolations(found, rows);
                             Map<UUID, RerunRows.State> states =
                                     dryRun ? rows.read(rowsOf(events)) : rows.reopen(rowsOf(events));
                             events.forEach(
                                     event -> counts.merge(stateOf(event, states).outcome(), 1L, Long::sum));
                         });
                 if (!dryRun && (counts.containsKey(Outcome.RERUN) || counts.containsKey(Outcome.UNDER_WAY))) {
-                    scan.readOn(
-                            window,
-                            events -> counts.merge(
-                                    Outcome.RERUN, (long) rows.reopenOvertakers(rowsOf(events)), Long::sum));
+                    scan.readOn(window, found -> {
+                        List<Event> events = withoutNewViolations(found, rows);
+                        counts.merge(Outcome.RERUN, (long) rows.reopenOvertakers(rowsOf(events)), Long::sum);
+                    });
                     send(scan, window, rows);
                 }
                 counts.put(Outcome.NOT_RETAINED, notRetained);
@@ -97,6 +102,27 @@ public final class SubscriptionRerun {
             counts.values().removeIf(count -> count == 0);
             return counts;
         });
+    }
+
+    /**
+     * A record with the id of a handled one may still be on its way to a dead letter. A record that the subscription has
+     * handled itself stays, because its contract may be younger.
+     */
+    private List<Event> withoutNewViolations(List<Event> events, RerunRows rows) throws SQLException {
+        Contracts contracts = ContractsConfig.of(config).contracts();
+        List<InboxRow> violating = events.stream()
+                .filter(event -> event.content().violates(contracts))
+                .map(Event::row)
+                .toList();
+        if (violating.isEmpty()) {
+            return events;
+        }
+        Set<UUID> leftOut = new HashSet<>();
+        violating.forEach(row -> leftOut.add(row.id()));
+        leftOut.removeAll(rows.findSameRecords(violating));
+        return events.stream()
+                .filter(event -> !leftOut.contains(event.row().id()))
+                .toList();
     }
 
     private void send(RawEventScan scan, TimeWindow window, RerunRows rows) throws SQLException {

@@ -20,10 +20,13 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.FastPath;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.operations.subscription.InboxEventLoader;
 import io.tailrace.operations.subscription.InboxRow;
+import io.tailrace.operations.subscription.SubscriptionRerun;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.PipelineStage;
@@ -37,6 +40,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -142,13 +146,24 @@ class ContractPipelineTest {
             awaitDeadLetter(shop, "1");
             assertThat(shop.app.effects()).isEmpty();
 
-            writeJsonSchema(contracts, 20);
-            shop.parts.stop(PipelineStage.ROUTER).start(PipelineStage.ROUTER);
+            // Until a router reads the replay, the event has no dead letter.
+            shop.parts.stop(PipelineStage.ROUTER);
             shop.parts.run("dlq replay --channel events " + bad);
+            Optional<Instant> since = Optional.of(Instant.now().minusSeconds(3600));
+            assertThat(new Reconciliation(shop.parts.config(), Clock.systemUTC()).run(since, true))
+                    .contains(new Reconciliation.Counts(BILLING, 0, 0, 0, 0, 1));
+
+            writeJsonSchema(contracts, 20);
+            shop.parts.start(PipelineStage.ROUTER);
             await().atMost(TIMEOUT).until(() -> !shop.app.effects().isEmpty());
             assertThat(shop.app.effects()).extracting(effect -> effect.n()).containsExactly(11);
 
             shop.stopExecutor();
+            shop.parts.stop(PipelineStage.ROUTER);
+            writeJsonSchema(contracts, 10);
+            assertRerunTakesOnlyTheHandledRecord(shop, bad);
+
+            writeJsonSchema(contracts, 20);
             assertThat(dispatchFast(shop, shop.app.insertEvent(SOLD, null, 12))).isEqualTo(FastPath.Outcome.HANDLED);
         }
     }
@@ -209,6 +224,20 @@ class ContractPipelineTest {
                     .as("a received event is not checked")
                     .isPresent();
         }
+    }
+
+    /** The handled record and a second one with its id both violate the contract, and no router reads the second. */
+    private static void assertRerunTakesOnlyTheHandledRecord(VerifiedPipeline shop, UUID id) throws Exception {
+        Instant between =
+                Instant.ofEpochMilli(shop.app.queryLong("SELECT floor(extract(epoch FROM now()) * 1000)::bigint"));
+        shop.stack.execute("INSERT INTO tailrace.outbox (id, event_name, payload) VALUES ('%s', '%s', '{\"n\": 99}')"
+                .formatted(id, SOLD));
+        shop.awaitRecords(shop.parts.topics().rawEvents(), 2);
+
+        SubscriptionRerun rerun = new SubscriptionRerun(shop.parts.config(), BILLING);
+        assertThat(rerun.run(new TimeWindow(between, Instant.MAX), 1, true)).isEmpty();
+        assertThat(rerun.run(new TimeWindow(Instant.MIN, between), 1, true))
+                .isEqualTo(Map.of(SubscriptionRerun.Outcome.RERUN, 1L));
     }
 
     private static void writeAvro(Path directory, String fields) throws IOException {
