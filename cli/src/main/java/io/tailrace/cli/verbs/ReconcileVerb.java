@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
             "  dead           their dead letters are written again",
             "  unhandled      events since --since that had no inbox row; sent",
             "  not in outbox  the same, but lost by the database or written by emit; not sent",
-            "  unreadable     events whose payload was not found; not sent"
+            "  unreadable     events whose payload is gone or violates its contract; not sent"
         })
 public final class ReconcileVerb extends Verb.OnOneSource {
 

@@ -152,7 +152,11 @@ public final class Receiver implements AutoCloseable {
         String message = String.valueOf(error.getMessage()).lines().findFirst().orElse("");
         return switch (Objects.requireNonNullElse(error.getSQLState(), "")) {
             case "42P01" -> "the schema is too old for inbound; run tailrace db migrate (" + message + ")";
-            case "42501" -> "the executor's role lacks a right; tailrace db check names the grant (" + message + ")";
+            case "42501" ->
+                "the executor's role lacks a right, or a row-security policy rejects an event; tailrace db check names"
+                        + " a missing grant (" + message + ")";
+            // The message of a RAISE may quote the payload.
+            case "P0001" -> "a trigger of the outbox rejects an event; PostgreSQL's log has its message";
             default -> "the database cannot store received events: " + message;
         };
     }

@@ -26,6 +26,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 
@@ -186,7 +188,7 @@ final class ReceiverSession implements AutoCloseable {
         ConsumerRecords<byte[], byte[]> polled;
         try {
             polled = consumer.poll();
-        } catch (OffsetOutOfRangeException | TopicAuthorizationException | InterruptException known) {
+        } catch (OffsetOutOfRangeException | AuthenticationException | AuthorizationException | InterruptException known) {
             throw known;
         } catch (RuntimeException e) {
             // Not only KafkaException: a broker's answer that the client does not expect is an IllegalStateException.
@@ -226,19 +228,20 @@ final class ReceiverSession implements AutoCloseable {
             if (connection.isClosed()) {
                 throw e;
             }
-            if (partitions.size() > 1) {
+            if (partitions.size() > 1 && !concernsAllRows(e)) {
                 for (Position next : batch.advanced) {
                     store(batch.partAt(next));
                 }
                 return;
             }
-            gates.hold(
-                    partitions,
-                    Receiver.explain(e)
-                            + ". If only some events fail, check the outbox's triggers and row-security policies",
-                    Duration.ZERO);
+            gates.hold(partitions, Receiver.explain(e), Duration.ZERO);
             unassign(partitions);
         }
+    }
+
+    /** The classes of a full disk, a lock and a timeout. Each further try could take another timeout. */
+    private static boolean concernsAllRows(SQLException error) {
+        return Objects.requireNonNullElse(error.getSQLState(), "").matches("(53|55|57)...");
     }
 
     /** The other partitions keep what they have fetched, so that many failing ones cannot starve them. */

@@ -262,9 +262,9 @@ class ReceiverTest {
 
             billing.awaitStored(1);
             billing.awaitQuery(
-                    "SELECT partition || substring(waiting FROM ' banned| cannot be read') FROM tailrace.inbound_position"
+                    "SELECT partition || ' ' || substring(waiting FROM 'banned|a trigger|cannot be read') FROM tailrace.inbound_position"
                             + " WHERE waiting IS NOT NULL ORDER BY partition",
-                    "1 banned",
+                    "1 a trigger",
                     "2 cannot be read",
                     "3 cannot be read");
             stack.execute("DROP TRIGGER refuse ON tailrace.outbox");
