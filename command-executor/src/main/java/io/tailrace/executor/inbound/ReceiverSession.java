@@ -188,7 +188,10 @@ final class ReceiverSession implements AutoCloseable {
         ConsumerRecords<byte[], byte[]> polled;
         try {
             polled = consumer.poll();
-        } catch (OffsetOutOfRangeException | AuthenticationException | AuthorizationException | InterruptException known) {
+        } catch (OffsetOutOfRangeException
+                | AuthenticationException
+                | AuthorizationException
+                | InterruptException known) {
             throw known;
         } catch (RuntimeException e) {
             // Not only KafkaException: a broker's answer that the client does not expect is an IllegalStateException.
