@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import io.tailrace.runtime.parts.PartType;
+import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.RegistryServer;
 import io.tailrace.testkit.Repository;
@@ -128,8 +128,9 @@ class DocumentedCommandsTest {
                 .filter(command -> BETWEEN_SERVICES.matcher(command).lookingAt())
                 .toList();
         commands.removeAll(betweenServices);
-        try (var parts = io.tailrace.runtime.Tailrace.builder(Path.of(config(stack)))
-                .parts(PartType.values())
+        try (ChildJvm parts = ChildJvm.of(Tailrace.class)
+                .heap("512m")
+                .arguments("run", "--config", config(stack))
                 .start()) {
             await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofSeconds(1))
@@ -139,6 +140,8 @@ class DocumentedCommandsTest {
             for (String command : new LinkedHashSet<>(commands)) {
                 run(stack, command);
             }
+            parts.terminate();
+            parts.awaitExit(TIMEOUT);
         }
         runBetweenServices(stack, betweenServices);
         await().atMost(TIMEOUT)
