@@ -49,13 +49,7 @@ public record TopicLosses(TailraceConfig config) {
     /** Returns the open losses of the channels' topics and of the router's changelogs, for each configured source. */
     public List<Loss> open(List<String> channels) {
         OperationsTopic operations = new OperationsTopic(config);
-        Map<String, TopicGeneration> generations;
-        try {
-            generations = TopicGeneration.stored(operations);
-        } catch (UnknownTopicOrPartitionException noPartHasStarted) {
-            return List.of();
-        }
-        generations.values().removeIf(each -> each.number() == 0);
+        Map<String, TopicGeneration> generations = recreated(operations);
         if (generations.isEmpty()) {
             return List.of();
         }
@@ -71,6 +65,22 @@ public record TopicLosses(TailraceConfig config) {
             }
         }
         return losses;
+    }
+
+    /** Whether a topic of the channel or a changelog of the router has had a loss, even one that is closed. */
+    public boolean wasEverLost(String channel) {
+        Set<String> lost = recreated(new OperationsTopic(config)).keySet();
+        return trackedTopics(List.of(channel), lost).stream().anyMatch(lost::contains);
+    }
+
+    private static Map<String, TopicGeneration> recreated(OperationsTopic operations) {
+        try {
+            Map<String, TopicGeneration> generations = TopicGeneration.stored(operations);
+            generations.values().removeIf(each -> each.number() == 0);
+            return generations;
+        } catch (UnknownTopicOrPartitionException noPartHasStarted) {
+            return Map.of();
+        }
     }
 
     /** Closes losses. They must have been read before the reconciliation began, so that a later loss stays open. */

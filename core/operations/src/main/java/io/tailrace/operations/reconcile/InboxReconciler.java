@@ -1,12 +1,13 @@
 package io.tailrace.operations.reconcile;
 
+import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
-import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.TimeWindow;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * Sends a subscription's unfinished events to its redelivery topic: first those with a pending or dead inbox row, then
@@ -131,30 +133,38 @@ final class InboxReconciler {
     }
 
     private void sendUnhandled(Connection connection, TimeWindow window, RedeliveryWriter writer) throws SQLException {
-        UndeliveredEvents undelivered = UndeliveredEvents.read(config);
         // The database may have lost the inbox row that a discard had cancelled.
         DiscardLog discarded = DiscardLog.read(config, subscription.name());
         try (RawEventScan scan = new RawEventScan(config, subscription)) {
+            UndeliveredEvents undelivered = UndeliveredEvents.read(config, scan);
+            Predicate<Event> mayBeRefused = refusalsWithoutLetter();
             long omitted = scan.read(window, events -> {
                 List<Event> delivered = events.stream()
-                        .filter(event -> !undelivered.contains(event.row()))
-                        .filter(event -> !discarded.contains(
-                                event.row().id().toString(),
-                                event.content()
-                                        .headers()
-                                        .with(
-                                                HeaderName.SEQ,
-                                                event.row().place().text())))
+                        .filter(event -> !undelivered.contains(event))
+                        .filter(event -> !discarded.contains(event.row().id().toString(), event.placedHeaders()))
                         .toList();
                 for (List<Event> batch : UnfinishedRows.batches(delivered, BATCH_ROWS)) {
-                    open(connection, selectUnhandled(connection, batch), writer);
+                    open(connection, selectUnhandled(connection, batch, mayBeRefused), writer);
                 }
             });
             unreadable += omitted;
         }
     }
 
-    private List<Event> selectUnhandled(Connection connection, List<Event> events) throws SQLException {
+    /**
+     * The router's decisions count, because a published event may be older than its contract. Only if they were lost
+     * with a topic do today's contracts stand in for them.
+     */
+    private Predicate<Event> refusalsWithoutLetter() {
+        if (!new TopicLosses(config).wasEverLost(Topics.EVENTS)) {
+            return event -> false;
+        }
+        Contracts contracts = ContractsConfig.of(config).contracts();
+        return event -> event.content().violates(contracts);
+    }
+
+    private List<Event> selectUnhandled(Connection connection, List<Event> events, Predicate<Event> mayBeRefused)
+            throws SQLException {
         Map<UUID, Boolean> isInOutbox = Sql.map(
                 connection,
                 FIND_UNHANDLED.formatted(tables.qualified(tables.outbox()), inbox),
@@ -169,11 +179,7 @@ final class InboxReconciler {
                         || Received.of(event.content().headers()).isPresent())
                 .toList();
         notInOutbox += isInOutbox.size() - selected.size();
-        // A refused event has no dead letter from its replay until the router has refused it again.
-        Contracts contracts = ContractsConfig.of(config).contracts();
-        List<Event> fitting = selected.stream()
-                .filter(event -> !event.content().violates(contracts))
-                .toList();
+        List<Event> fitting = selected.stream().filter(mayBeRefused.negate()).toList();
         unhandled += fitting.size();
         unreadable += selected.size() - fitting.size();
         return fitting;

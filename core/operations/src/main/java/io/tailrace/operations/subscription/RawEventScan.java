@@ -42,7 +42,13 @@ public final class RawEventScan implements AutoCloseable {
     private static final Duration CLOCK_SKEW = Duration.ofHours(1);
 
     /** An event, and the inbox row that it has or would get. */
-    public record Event(InboxRow row, StoredEvent content) {}
+    public record Event(InboxRow row, StoredEvent content) {
+
+        /** The headers with the whole {@code tailrace-seq}, by which a dead letter is identified. */
+        public Headers placedHeaders() {
+            return content.headers().with(HeaderName.SEQ, row.place().text());
+        }
+    }
 
     /** Receives events with distinct ids. */
     public interface BatchVisitor {
@@ -61,6 +67,11 @@ public final class RawEventScan implements AutoCloseable {
         this.config = config;
         this.subscription = subscription;
         this.scanner = TopicScanner.strict(config.kafka());
+    }
+
+    /** Learns now which events to leave out, instead of at the first read. */
+    public void readRefusals() {
+        refused = RefusedEvents.read(config);
     }
 
     /** Returns the first retained offset of each partition. */

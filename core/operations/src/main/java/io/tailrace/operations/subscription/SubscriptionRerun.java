@@ -87,7 +87,7 @@ public final class SubscriptionRerun {
                             List<Event> events = withoutNewViolations(found, rows);
                             Map<UUID, RerunRows.State> states =
                                     dryRun ? rows.read(rowsOf(events)) : rows.reopen(rowsOf(events));
-                            events.forEach(
+                            found.forEach(
                                     event -> counts.merge(stateOf(event, states).outcome(), 1L, Long::sum));
                         });
                 if (!dryRun && (counts.containsKey(Outcome.RERUN) || counts.containsKey(Outcome.UNDER_WAY))) {

@@ -149,9 +149,7 @@ class ContractPipelineTest {
             // Until a router reads the replay, the event has no dead letter.
             shop.parts.stop(PipelineStage.ROUTER);
             shop.parts.run("dlq replay --channel events " + bad);
-            Optional<Instant> since = Optional.of(Instant.now().minusSeconds(3600));
-            assertThat(new Reconciliation(shop.parts.config(), Clock.systemUTC()).run(since, true))
-                    .contains(new Reconciliation.Counts(BILLING, 0, 0, 0, 0, 1));
+            assertReconcileFinds(shop, 0, 0);
 
             writeJsonSchema(contracts, 20);
             shop.parts.start(PipelineStage.ROUTER);
@@ -162,6 +160,7 @@ class ContractPipelineTest {
             shop.parts.stop(PipelineStage.ROUTER);
             writeJsonSchema(contracts, 10);
             assertRerunTakesOnlyTheHandledRecord(shop, bad);
+            assertReconcileTrustsTheRouterUntilItsLettersAreLost(shop);
 
             writeJsonSchema(contracts, 20);
             assertThat(dispatchFast(shop, shop.app.insertEvent(SOLD, null, 12))).isEqualTo(FastPath.Outcome.HANDLED);
@@ -235,9 +234,28 @@ class ContractPipelineTest {
         shop.awaitRecords(shop.parts.topics().rawEvents(), 2);
 
         SubscriptionRerun rerun = new SubscriptionRerun(shop.parts.config(), BILLING);
-        assertThat(rerun.run(new TimeWindow(between, Instant.MAX), 1, true)).isEmpty();
+        assertThat(rerun.run(new TimeWindow(between, Instant.MAX), 1, true))
+                .isEqualTo(Map.of(SubscriptionRerun.Outcome.NOT_IN_INBOX, 1L));
         assertThat(rerun.run(new TimeWindow(Instant.MIN, between), 1, true))
                 .isEqualTo(Map.of(SubscriptionRerun.Outcome.RERUN, 1L));
+    }
+
+    /** The published event is older than the contract that it violates. */
+    private static void assertReconcileTrustsTheRouterUntilItsLettersAreLost(VerifiedPipeline shop) throws Exception {
+        shop.stack.execute("DELETE FROM tailrace.delivery");
+        assertReconcileFinds(shop, 1, 0);
+
+        String letters = shop.parts.topics().deadLetters(Topics.EVENTS);
+        shop.admin.deleteTopics(List.of(letters)).all().get();
+        await().atMost(TIMEOUT).until(() -> !shop.stack.topics().contains(letters));
+        shop.parts.start(PipelineStage.ROUTER);
+        awaitCostly().atMost(TIMEOUT).untilAsserted(() -> assertReconcileFinds(shop, 0, 1));
+    }
+
+    private static void assertReconcileFinds(VerifiedPipeline shop, int unhandled, int unreadable) {
+        Optional<Instant> since = Optional.of(Instant.now().minusSeconds(3600));
+        assertThat(new Reconciliation(shop.parts.config(), Clock.systemUTC()).run(since, true))
+                .contains(new Reconciliation.Counts(BILLING, 0, 0, unhandled, 0, unreadable));
     }
 
     private static void writeAvro(Path directory, String fields) throws IOException {
