@@ -203,6 +203,11 @@ public final class InboundTable {
         return holders;
     }
 
+    /** For the rest of the transaction, lets a deferred constraint fail the insert of its row, and not the commit. */
+    public void checkConstraintsAtOnce() throws SQLException {
+        Sql.run(connection, "SET CONSTRAINTS ALL IMMEDIATE");
+    }
+
     /** Inserts the rows in their order, with one statement. */
     public void insert(List<ReceivedRow> rows) throws SQLException {
         Sql.run(

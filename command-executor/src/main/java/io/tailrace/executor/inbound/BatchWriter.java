@@ -61,6 +61,7 @@ final class BatchWriter {
             List<ReceivedRow> rest = withoutRepeats(rows);
             if (hasCulprit && !rest.isEmpty()) {
                 List<ReceivedRow> standIns = new ArrayList<>();
+                table.checkConstraintsAtOnce();
                 bisect(rest, inserted, standIns);
                 rest = withoutRepeats(standIns);
             }
@@ -113,7 +114,7 @@ final class BatchWriter {
     }
 
     /** The classes of invalid data, of a violated constraint, and of an exceeded limit. */
-    private static boolean isCausedByRow(SQLException error) {
+    static boolean isCausedByRow(SQLException error) {
         return Objects.requireNonNullElse(error.getSQLState(), "").matches("(22|23|54)...");
     }
 

@@ -17,12 +17,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
@@ -38,14 +41,23 @@ final class KafkaWatch implements AutoCloseable {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
 
     /** A topic as Kafka describes it. */
-    record Topic(String id, List<TopicPartition> partitions) {
+    record Topic(String id, List<TopicPartition> partitions, Set<Integer> leaderless) {
 
         static Topic of(TopicDescription topic) {
             return new Topic(
                     topic.topicId().toString(),
                     IntStream.range(0, topic.partitions().size())
                             .mapToObj(number -> new TopicPartition(topic.name(), number))
-                            .toList());
+                            .toList(),
+                    topic.partitions().stream()
+                            .filter(each ->
+                                    each.leader() == null || each.leader().isEmpty())
+                            .map(TopicPartitionInfo::partition)
+                            .collect(Collectors.toSet()));
+        }
+
+        Stream<TopicPartition> withLeader() {
+            return partitions.stream().filter(each -> !leaderless.contains(each.partition()));
         }
     }
 
@@ -117,15 +129,19 @@ final class KafkaWatch implements AutoCloseable {
         latest = new View(found, problems, ends(found.values()), obstacle());
     }
 
-    /** They only serve the lag and the barriers, so a partition without a leader does not stop the others. */
+    /** They only serve the lag and the barriers, so an end that cannot be read keeps its last value. */
     private Map<TopicPartition, Long> ends(Collection<Topic> found) {
+        Map<TopicPartition, Long> ends = new HashMap<>(latest().map(View::ends).orElse(Map.of()));
+        ends.keySet()
+                .retainAll(found.stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .collect(Collectors.toSet()));
         try {
-            return offsets(
-                    found.stream().flatMap(topic -> topic.partitions().stream()).toList(), OffsetSpec.latest());
+            ends.putAll(offsets(found.stream().flatMap(Topic::withLeader).toList(), OffsetSpec.latest()));
         } catch (KafkaException e) {
             LOG.debug("The end offsets of the received topics cannot be read", e);
-            return latest().map(View::ends).orElse(Map.of());
         }
+        return ends;
     }
 
     private Optional<String> obstacle() {

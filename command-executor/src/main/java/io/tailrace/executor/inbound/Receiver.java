@@ -26,6 +26,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -149,16 +151,29 @@ public final class Receiver implements AutoCloseable {
     }
 
     static String explain(SQLException error) {
+        if (mayQuotePayload(error)) {
+            return "a trigger or constraint of the outbox rejects an event with SQLSTATE " + error.getSQLState()
+                    + "; PostgreSQL's log has its message";
+        }
         String message = String.valueOf(error.getMessage()).lines().findFirst().orElse("");
         return switch (Objects.requireNonNullElse(error.getSQLState(), "")) {
             case "42P01" -> "the schema is too old for inbound; run tailrace db migrate (" + message + ")";
             case "42501" ->
                 "the executor's role lacks a right, or a row-security policy rejects an event; tailrace db check names"
                         + " a missing grant (" + message + ")";
-            // The message of a RAISE may quote the payload.
-            case "P0001" -> "a trigger of the outbox rejects an event; PostgreSQL's log has its message";
             default -> "the database cannot store received events: " + message;
         };
+    }
+
+    /** A function can raise any text with any SQLSTATE. Its errors have a context, but so have deadlocks and timeouts. */
+    private static boolean mayQuotePayload(SQLException error) {
+        ServerErrorMessage server = error instanceof PSQLException psql ? psql.getServerErrorMessage() : null;
+        if (server == null) {
+            return false;
+        }
+        boolean isServerTrouble = String.valueOf(error.getSQLState()).matches("(40|53|55|57|58)...")
+                && !"exec_stmt_raise".equals(server.getRoutine());
+        return BatchWriter.isCausedByRow(error) || (server.getWhere() != null && !isServerTrouble);
     }
 
     private void fail(String reason) {

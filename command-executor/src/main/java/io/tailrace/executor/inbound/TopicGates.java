@@ -158,8 +158,13 @@ final class TopicGates {
         return view.obstacle();
     }
 
-    /** An added partition without a record has nothing to wait for. */
     private Optional<String> ownReason(Position position, View view) {
+        // The consumer waits for a leader without an error.
+        Topic topic = view.topics().get(position.topic());
+        if (topic != null && topic.leaderless().contains(position.partition())) {
+            return Optional.of("partition " + position.partition() + " has no leader; start the brokers that hold it");
+        }
+        // An added partition without a record has nothing to wait for.
         if (position.isAdded() && view.ends().getOrDefault(partitionOf(position), 0L) > 0) {
             return Optional.of(
                     "an added partition waits until the older ones are read, so that its keys stay in order");

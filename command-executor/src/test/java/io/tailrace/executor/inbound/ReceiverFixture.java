@@ -2,7 +2,6 @@ package io.tailrace.executor.inbound;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -21,9 +20,6 @@ import io.tailrace.schema.Schema;
 import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.Stack;
-import java.io.RandomAccessFile;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,7 +28,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -69,7 +64,7 @@ final class ReceiverFixture implements AutoCloseable {
                         stack.database(),
                         "user",
                         "postgres"));
-        tree.put("kafka", Map.of("bootstrap-servers", stack.bootstrapServers()));
+        tree.putIfAbsent("kafka", Map.of("bootstrap-servers", stack.bootstrapServers()));
         tree.put(
                 "inbound",
                 Map.of(
@@ -150,26 +145,6 @@ final class ReceiverFixture implements AutoCloseable {
 
     void send(String topic, int partition, int number, String... more) throws Exception {
         sender.send(event(topic, partition, number, more)).get();
-    }
-
-    /** Changes one byte of a partition in the broker's file. A second call restores it. */
-    void flipByte(String topic, int partition, int position) throws Exception {
-        Path segment;
-        try (Admin admin = stack.admin()) {
-            int broker = admin.describeCluster().nodes().get().iterator().next().id();
-            var directories =
-                    admin.describeLogDirs(List.of(broker)).allDescriptions().get();
-            String directory =
-                    directories.values().iterator().next().keySet().iterator().next();
-            segment = Path.of(directory, topic(topic) + "-" + partition, "0".repeat(20) + ".log");
-            assumeTrue(Files.isDirectory(Path.of(directory)), "the broker's files are in a container");
-        }
-        try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
-            file.seek(position);
-            int before = file.read();
-            file.seek(position);
-            file.write(before ^ 0x40);
-        }
     }
 
     List<String> query(String sql) throws SQLException {

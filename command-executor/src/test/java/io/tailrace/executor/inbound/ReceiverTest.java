@@ -243,42 +243,6 @@ class ReceiverTest {
 
     @Test
     @Tag("ci")
-    void damagedRecordsAndRefusedRowsHoldOnlyTheirPartitions(Stack stack) throws Exception {
-        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
-            stack.createTopic("orders", 4);
-            billing.joinAsRouter("orders", true);
-            stack.execute("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''banned''; END'");
-            stack.execute("CREATE TRIGGER refuse BEFORE INSERT ON tailrace.outbox FOR EACH ROW"
-                    + " WHEN (NEW.payload::text = '2') EXECUTE FUNCTION refuse()");
-            for (int partition = 0; partition < 4; partition++) {
-                billing.send("orders", partition, partition + 1);
-            }
-            billing.send("orders", 1, 5);
-            // Kafka's client names the partition of a wrong checksum, but not that of a wrong format version.
-            billing.flipByte("orders", 2, 17);
-            billing.flipByte("orders", 3, 16);
-
-            billing.start();
-
-            billing.awaitStored(1);
-            billing.awaitQuery(
-                    "SELECT partition || ' ' || substring(waiting FROM 'banned|a trigger|cannot be read') FROM tailrace.inbound_position"
-                            + " WHERE waiting IS NOT NULL ORDER BY partition",
-                    "1 a trigger",
-                    "2 cannot be read",
-                    "3 cannot be read");
-            stack.execute("DROP TRIGGER refuse ON tailrace.outbox");
-            billing.flipByte("orders", 2, 17);
-            billing.flipByte("orders", 3, 16);
-            billing.awaitQuery(OFFSETS, "1", "2", "1", "1");
-            assertThat(billing.query("SELECT payload FROM tailrace.outbox ORDER BY occurred_at, ctid"))
-                    .containsExactlyInAnyOrder("1", "2", "3", "4", "5")
-                    .containsSubsequence("2", "5");
-        }
-    }
-
-    @Test
-    @Tag("ci")
     void leavesABacklogInKafkaWhileTheSlotLags(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);

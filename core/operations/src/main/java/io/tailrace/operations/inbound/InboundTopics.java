@@ -18,8 +18,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.InterruptException;
 
 /** Compares the stored positions of one source with the senders' topics. It needs no running receiver. Thread-safe. */
 public final class InboundTopics {
@@ -101,6 +103,8 @@ public final class InboundTopics {
 
     private Found inKafka(
             Admin admin, TopicScanner scanner, String name, List<Position> stored, Duration maxAge, Clock clock) {
+        Optional<String> waitsFor =
+                stored.stream().flatMap(each -> each.waiting().stream()).findFirst();
         try {
             Optional<SenderTopic> topic = SenderTopic.read(admin, scanner, name);
             if (topic.isEmpty()) {
@@ -108,13 +112,15 @@ public final class InboundTopics {
             }
             Lag lag = lag(scanner, topic.get(), stored, clock);
             Condition pace = lag.oldest().compareTo(maxAge) > 0 ? Condition.BEHIND : Condition.READING;
-            return stored.stream()
-                    .flatMap(each -> each.waiting().stream())
-                    .findFirst()
-                    .map(cause -> new Found(Condition.WAITING, Optional.of(lag), cause))
+            return waitsFor.map(cause -> new Found(Condition.WAITING, Optional.of(lag), cause))
                     .orElse(new Found(stored.isEmpty() ? Condition.NOT_BEGUN : pace, Optional.of(lag), ""));
         } catch (AuthorizationException e) {
             return new Found(Condition.FORBIDDEN);
+        } catch (InterruptException e) {
+            throw e;
+        } catch (KafkaException e) {
+            // What stops the receiver, such as a damaged record, also stops the measurement of the lag.
+            return new Found(Condition.WAITING, Optional.empty(), waitsFor.orElseThrow(() -> e));
         }
     }
 

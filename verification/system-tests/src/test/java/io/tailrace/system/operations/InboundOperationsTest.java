@@ -14,6 +14,7 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.operations.TimeIds;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.testkit.BrokerFiles;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
@@ -101,6 +102,23 @@ class InboundOperationsTest {
             assertThat(pipeline.parts.run("status")).contains("no table for its position");
             assertThat(pipeline.parts.run("subscriptions seek shop --to latest", 3))
                     .contains("db migrate");
+        }
+    }
+
+    @Test
+    void statusGivesTheReceiversCauseAtADamagedRecord(Stack stack) throws Exception {
+        stack.createTopic("sender", 1);
+        try (VerifiedPipeline pipeline = receiving(stack)) {
+            pipeline.parts.createTopics(
+                    pipeline.admin,
+                    stack.bootstrapServers(),
+                    pipeline.parts.topics().inboundEvents());
+            send(pipeline, 1, "", Duration.ZERO);
+            pipeline.parts.run("subscriptions seek shop --to earliest");
+            BrokerFiles.flipByte(stack, "sender", 0, 17);
+            stack.execute("UPDATE tailrace.inbound_position SET waiting = 'partition 0 cannot be read'");
+
+            assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "partition 0 cannot be read");
         }
     }
 
