@@ -145,6 +145,34 @@ class ConfigReloaderTest {
     }
 
     @Test
+    void aRouteDoesNotTakeEffectWithoutItsEncodingOrContract() throws Exception {
+        Files.writeString(directory.resolve("sales.paid.v1.schema.json"), "{}");
+        String contracts =
+                "contracts: {directory: '%s', registry: {url: 'http://127.0.0.1:1', subjects: record, topics: [old]}}\n"
+                        .formatted(directory);
+        Path file = Files.writeString(write("sales"), text("sales") + contracts);
+        try (ConfigReloader reloader = reloader(file, NEVER)) {
+            for (String changed : List.of(
+                    contracts.replace("[old]", "[old, sales-2]"),
+                    contracts.replace("subjects: record", "subjects: topic"),
+                    contracts.replace(":1'", ":2'"))) {
+                Files.writeString(file, text("sales-2") + changed);
+                reloader.requestReload();
+                assertThat(next(logged)).startsWith("ERROR").contains("without that check or encoding");
+            }
+            Path added = Files.writeString(directory.resolve("sales.paid.v2.schema.json"), "{}");
+            Files.writeString(file, text("sales-2") + contracts);
+            reloader.requestReload();
+            assertThat(next(logged)).startsWith("ERROR").contains("without that check or encoding");
+            assertThat(applied).isEmpty();
+
+            Files.delete(added);
+            reloader.requestReload();
+            assertThat(next(applied)).isNotNull();
+        }
+    }
+
+    @Test
     void requestedReloadReportsThatNothingHasChanged() throws Exception {
         try (ConfigReloader reloader = reloader(write("sales"), NEVER)) {
             reloader.requestReload();

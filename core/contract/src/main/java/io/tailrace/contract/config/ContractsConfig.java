@@ -76,6 +76,10 @@ public final class ContractsConfig {
         return false;
     }
 
+    public Subjects subjects() {
+        return subjects;
+    }
+
     /** Returns the subject under which the registry keeps a contract's schema for a destination. */
     public String subject(String topic, Contract contract) {
         return switch (subjects) {

@@ -9,6 +9,7 @@ import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.Settings;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.format.RegistrySettings;
 import io.tailrace.runtime.config.SettingsLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * logged.
  *
  * <p>An invalid file is rejected and logged once. So is a file that changes {@code redact}, also through the
- * secrets of contracts: routers and executors
- * cannot switch at the same moment, and a new route must not take effect without its redaction.
+ * secrets of contracts: routers and executors cannot switch at the same moment, and a new route must not take effect
+ * without its redaction. Nor must it without its contracts and its encoding.
  *
  * <p>Changes are detected by content, not by modification time, because mounted files are swapped through links and
  * some editors write twice. A partly written file may be valid and misroute events, so content is applied only when two
@@ -166,6 +167,12 @@ public final class ConfigReloader implements AutoCloseable {
         RouterConfig before = running.router();
         RouterConfig router = withReloadableSettings(before, next);
         boolean routesChanged = !router.equals(before);
+        boolean contractsChanged = !fingerprintsOf(next).equals(fingerprintsOf(running));
+        if (routesChanged && (contractsChanged || !encodingOf(next).equals(encodingOf(running)))) {
+            throw new StartRefused(
+                    "the contracts or contracts.registry have changed too, which requires a restart: the new routes would send events without that check or encoding. "
+                            + "Restart executors and routers, or revert that change to reload only the routes");
+        }
         if (routesChanged) {
             listener.accept(router);
             SettingsLog.warnOfNew(running, running.with(router));
@@ -184,7 +191,6 @@ public final class ConfigReloader implements AutoCloseable {
         List<String> restartKeys = Settings.changedKeys(running, next).stream()
                 .filter(key -> !key.startsWith("router.routes.") && !key.startsWith("router.retry."))
                 .toList();
-        boolean contractsChanged = !fingerprintsOf(next).equals(fingerprintsOf(running));
         if (contractsChanged) {
             LOG.warn("The files in contracts.directory have changed, which requires a restart");
         }
@@ -209,6 +215,15 @@ public final class ConfigReloader implements AutoCloseable {
         return ContractsConfig.of(config).contracts().all().stream()
                 .map(contract -> contract.file() + " " + contract.fingerprint())
                 .toList();
+    }
+
+    /** Leaves out the registry's credentials, which may rotate. */
+    private static List<Object> encodingOf(TailraceConfig config) {
+        ContractsConfig contracts = ContractsConfig.of(config);
+        return List.of(
+                contracts.encodedTopics(),
+                contracts.subjects(),
+                contracts.registry().map(RegistrySettings::url));
     }
 
     private static Map<String, Object> sectionsOf(TailraceConfig config) {
