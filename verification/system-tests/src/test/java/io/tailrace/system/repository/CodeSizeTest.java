@@ -16,15 +16,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks the size limits of files and constructors. */
+/** Checks the size limits of files and constructors in main code. */
 class CodeSizeTest {
 
-    /** Files exempt from the limit of 400 lines. Give a reason for each. */
+    /** Files exempt from the limit of 400 lines of code. Give a reason for each. */
     private static final Set<String> LONG_FILES = Set.of(
             // Lists all configuration keys in the order of the reference page.
             "ConfigKeys.java");
+
+    /** Matches only at the start of a line, because a string may contain the signs of a comment. */
+    private static final Pattern NOT_CODE = Pattern.compile("(?m)^(package |import | *//).*|^ */\\*(?s:.*?)\\*/");
 
     @Test
     void constructorsHaveAtMostSevenParameters() {
@@ -46,20 +50,45 @@ class CodeSizeTest {
     }
 
     @Test
-    void filesHaveAtMost400Lines() throws IOException {
+    void mainFilesHaveAtMost400LinesOfCode() throws IOException {
+        List<Path> sources = RepositoryFiles.find("", ".*\\.java").stream()
+                .filter(file -> file.toString().contains("/src/main/"))
+                .toList();
         List<String> tooLong = new ArrayList<>();
-        for (Path file : sources()) {
-            long lines = Files.readString(file).lines().count();
+        for (Path file : sources) {
+            long lines = linesOfCode(Files.readString(file));
             if (lines > 400 && !LONG_FILES.contains(String.valueOf(file.getFileName()))) {
-                tooLong.add(file + " has " + lines + " lines");
+                tooLong.add(file + " has " + lines + " lines of code");
             }
         }
-        assertThat(tooLong).as("files of more than 400 lines").isEmpty();
+        assertThat(sources).isNotEmpty();
+        assertThat(tooLong).as("files to split by their jobs").isEmpty();
     }
 
-    private static List<Path> sources() throws IOException {
-        List<Path> all = RepositoryFiles.find("", ".*\\.java");
-        assertThat(all).as("source files").isNotEmpty();
-        return all;
+    @Test
+    void importsCommentsAndBlankLinesAreNotCode() {
+        assertThat(linesOfCode("""
+                package shop;
+
+                import java.util.List;
+
+                /**
+                 * A cart.
+                 */
+                class Cart {
+                    // In cents.
+                    int imports = price("/*") // Before tax.
+                            * 2;
+                    /* Empty at first. */ List<String> items;
+                }
+                """)).isEqualTo(5);
+    }
+
+    private static long linesOfCode(String source) {
+        return NOT_CODE.matcher(source)
+                .replaceAll("")
+                .lines()
+                .filter(line -> !line.isBlank())
+                .count();
     }
 }
