@@ -85,6 +85,7 @@ class EffectsOnceTest {
     }
 
     @Test
+    @Tag("smoke")
     void writesOfThrowingHandlerAreRolledBack() throws SQLException {
         pipeline.start(PipelineStage.EXECUTOR);
         UUID failing = app.insertCommand("throws", "{\"n\":1,\"unless\":\"mended\"}");

@@ -12,7 +12,9 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,8 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that consumers see each committed row once and in key order while the engine or the router is repeatedly
- * killed.
+ * Tests that consumers see each committed row once and in key order while the engine, the router or a process with
+ * all three parts is killed.
  */
 @RealParts
 class ExactlyOnceThroughKillsTest {
@@ -71,6 +73,37 @@ class ExactlyOnceThroughKillsTest {
     void deliversOnceDespiteRouterKills() throws SQLException {
         pipeline.start(PipelineStage.ENGINE);
         killRepeatedlyUnderLoad(PipelineStage.ROUTER);
+    }
+
+    @Test
+    @Tag("smoke")
+    void deliversAndRunsOnceDespiteKillOfAllParts() throws SQLException {
+        ChildPart child = pipeline.startAllInChild(0);
+        child.awaitReady();
+        try (Connection holder = stack.connect();
+                Statement lock = holder.createStatement()) {
+            // This handler has written its effect when it waits for the lock, and the kill must undo that write.
+            lock.execute("SELECT pg_advisory_lock(7)");
+            app.insertCommand("interrupted", "{\"n\":0,\"lock\":7}");
+            await("a handler is running")
+                    .atMost(TIMEOUT)
+                    .until(() -> app.queryLong("SELECT count(*) FROM pg_locks WHERE objid = 7 AND NOT granted") > 0);
+            writers.start();
+            awaitMore(ROWS_BETWEEN_KILLS);
+            child.kill();
+        }
+        int committed = writers.finish() + 1;
+        pipeline.start(PipelineStage.EXECUTOR, PipelineStage.ROUTER, PipelineStage.ENGINE);
+
+        await("all commands are completed")
+                .atMost(TIMEOUT)
+                .until(() -> app.queryLong(
+                                "SELECT count(*) FROM " + TestApplication.COMMANDS + " WHERE status <> 'COMPLETED'")
+                        == 0);
+        assertEachOnceAndInOrder(committed);
+        app.history(TestApplication.COMMANDS)
+                .compare(app.effects(), TestApplication.Effect::commandId)
+                .assertClean();
     }
 
     private void killRepeatedlyUnderLoad(PipelineStage stage) throws SQLException {

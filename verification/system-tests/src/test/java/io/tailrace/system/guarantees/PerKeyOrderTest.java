@@ -24,10 +24,12 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the rows of a key are delivered in commit order across retries, dead letters and replays. */
 @RealParts
+@Tag("smoke")
 class PerKeyOrderTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -129,6 +131,24 @@ class PerKeyOrderTest {
 
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(app.effectsOf(key)).containsExactly(1, 2, 3, 4, 5, 6));
+    }
+
+    @Test
+    void scheduledCommandTakesItsTurnOnlyWhenItIsDue() throws SQLException {
+        String key = "scheduled";
+        app.inTransaction(connection -> {
+            TestApplication.scheduleCommand(connection, key, "{\"n\":3}", 3_600_000);
+            TestApplication.insertCommand(connection, EffectHandler.NAME, key, "{\"n\":1}");
+            TestApplication.scheduleCommand(connection, key, "{\"n\":2}", 1_000);
+            return connection;
+        });
+
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(app.effectsOf(key)).containsExactly(1, 2));
+        assertThat(app.queryLong("SELECT count(*) FROM app.effect e JOIN " + TestApplication.COMMANDS
+                        + " c ON c.id = e.command_id WHERE e.key = '" + key + "' AND e.at < c.run_at"))
+                .as("commands that ran early")
+                .isZero();
     }
 
     @Test

@@ -19,10 +19,12 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that every committed row is delivered, and no row of a rolled-back transaction or savepoint. */
 @RealParts
+@Tag("smoke")
 class RolledBackRowsTest {
 
     private static final int TRANSACTIONS = 60;

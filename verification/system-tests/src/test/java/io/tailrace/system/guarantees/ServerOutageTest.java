@@ -65,7 +65,7 @@ class ServerOutageTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("smoke")
     void brokerOutageUsesNoAttempts() throws SQLException {
         write("before", 0);
         stack.kafka().stop();
@@ -77,7 +77,7 @@ class ServerOutageTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("smoke")
     void databaseOutageUsesNoAttempts() throws SQLException {
         write("before", 0);
         // These fall due during the outage: the router dispatches them, but the executor cannot claim them.

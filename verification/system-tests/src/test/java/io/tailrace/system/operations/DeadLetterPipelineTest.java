@@ -140,6 +140,7 @@ class DeadLetterPipelineTest {
     }
 
     @Test
+    @Tag("smoke")
     void headersOfOtherClientsSurviveDeadLetterAndReplay() throws SQLException {
         Map<String, String> headers = Stream.of(
                         "__TypeId__",
@@ -257,6 +258,7 @@ class DeadLetterPipelineTest {
     }
 
     @Test
+    @Tag("smoke")
     void dlqReplayRunsDeadCommands() throws SQLException {
         String payload = "{\"n\":1,\"unless\":\"mended\"}";
         List<UUID> dead = List.of(app.insertCommand("same-verb", payload), app.insertCommand(null, payload));

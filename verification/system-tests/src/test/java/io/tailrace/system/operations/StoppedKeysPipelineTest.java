@@ -38,6 +38,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -85,6 +86,7 @@ class StoppedKeysPipelineTest {
     }
 
     @Test
+    @Tag("smoke")
     void deadCommandStopsKeyUntilOperatorActs() throws SQLException {
         List<UUID> dead = new ArrayList<>();
         for (String key : KEYS) {
@@ -134,6 +136,7 @@ class StoppedKeysPipelineTest {
     }
 
     @Test
+    @Tag("smoke")
     void deadEventStopsKeyUntilOperatorActs() throws SQLException {
         String billing = BillingHandler.BILLING;
         List<UUID> dead = new ArrayList<>();

@@ -41,6 +41,7 @@ class VerifyLossesTest {
 
     /** A broker that drops a transaction's marker loses or doubles the router's output in the same way. */
     @Test
+    @Tag("smoke")
     void namesDeletedAndCopiedRecordsOfDestination(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
