@@ -63,11 +63,15 @@
     <maven.deploy.skip>${publish.skip}</maven.deploy.skip>
     <!-- A library sets this to its Automatic-Module-Name. -->
     <module.name/>
+    <!-- Leaves only NullAway among Error Prone's checks; see the profile lint. -->
+    <lint.checks>-XepDisableAllChecks</lint.checks>
     <!-- Fits an embedded broker and the code under test. PostgreSQL runs in a separate process. -->
     <test.heap>768m</test.heap>
     <!-- Parallel test JVMs per module. Each starts its own servers, so more help only while the processor idles. -->
     <test.forks>1</test.forks>
-    <!-- The same for the profiles ci and long, whose tests mostly wait for leases and server restarts. -->
+    <!-- The same for plain `mvn verify`, in which most modules start no server. -->
+    <test.forks.smoke>1</test.forks.smoke>
+    <!-- The same for the profile long, whose tests mostly wait for leases and server restarts. -->
     <test.forks.slow>${test.forks}</test.forks.slow>
     <!-- The order of test classes. That of the file system varies, and could run a slow class last while other forks idle. -->
     <test.order>alphabetical</test.order>
@@ -79,7 +83,7 @@
     <!-- Excluded test tags; see the profiles ci, long and containers. -->
     <test.excluded>ci,long</test.excluded>
     <test.excluded.containers>containers</test.excluded.containers>
-    <!-- Whether `mvn test` also runs the tests that start servers. `mvn verify` always does. -->
+    <!-- Whether all tests tagged servers run. Otherwise `mvn verify` runs those also tagged smoke, and `mvn test` none. -->
     <test.servers>false</test.servers>
     <!-- Surefire reads these two when it starts, so the profile without-servers can still change them. -->
     <excludedGroups>${test.excluded},${test.excluded.containers}</excludedGroups>
@@ -744,6 +748,12 @@
           <version>3.11.0</version>
         </plugin>
         <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>build-helper-maven-plugin</artifactId>
+          <!-- Newer versions do not run on Maven 3.8. -->
+          <version>3.6.2</version>
+        </plugin>
+        <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
           <version>3.6.0</version>
@@ -885,8 +895,8 @@
       </properties>
     </profile>
 
-    <!-- A build that ends with the phase test leaves out the tests tagged servers, unless it selects tests by name or tag.
-         The remaining tests do not wait, so one JVM per module is enough.
+    <!-- Leaves out the tests tagged servers, unless a profile adds them, or the build selects tests by name or tag.
+         A build that goes beyond the phase test keeps those that are also tagged smoke.
          A second Surefire execution would split the tests too, but `mvn verify` would then start its JVMs twice. -->
     <profile>
       <id>without-servers</id>
@@ -901,8 +911,6 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>build-helper-maven-plugin</artifactId>
-            <!-- Newer versions do not run on Maven 3.8. -->
-            <version>3.6.2</version>
             <executions>
               <execution>
                 <id>select-tests</id>
@@ -917,9 +925,10 @@
                     endsWithTest = goals.lastIndexOf("test") == goals.size() - 1
                         && Collections.disjoint(goals, Arrays.asList("package,verify,install,deploy".split(",")));
                     selectsTests = options.containsKey("test") || options.containsKey("groups");
-                    if (endsWithTest && !selectsTests && "${test.servers}".equals("false")) {
-                        project.getProperties().setProperty("excludedGroups", "${test.excluded},${test.excluded.containers},servers");
-                        project.getProperties().setProperty("forkCount", "1");
+                    if (!selectsTests && "${test.servers}".equals("false")) {
+                        servers = endsWithTest ? "servers" : "servers & !smoke";
+                        project.getProperties().setProperty("excludedGroups", "${test.excluded},${test.excluded.containers}," + servers);
+                        project.getProperties().setProperty("forkCount", endsWithTest ? "1" : "${test.forks.smoke}");
                     }
                   ]]></source>
                 </configuration>
@@ -999,13 +1008,19 @@
       </build>
     </profile>
 
-    <!-- -Pci, used by .ci/run: adds the crash tests, and tests that start their own servers or wait long -->
+    <!-- -Plint, used by .ci/run: adds Error Prone's default checks to NullAway. They take most of the compiler's time. -->
+    <profile>
+      <id>lint</id>
+      <properties>
+        <lint.checks>-Xep:MissingSummary:OFF</lint.checks>
+      </properties>
+    </profile>
+
+    <!-- -Pci, used by .ci/run: adds all tests tagged servers or ci -->
     <profile>
       <id>ci</id>
       <properties>
-        <forkCount>${test.forks.slow}</forkCount>
         <test.excluded>long</test.excluded>
-        <test.in.memory>false</test.in.memory>
         <test.servers>true</test.servers>
       </properties>
     </profile>
@@ -1018,7 +1033,7 @@
       </modules>
     </profile>
 
-    <!-- -Plong: also runs the tests that are too slow for every change, and runs loops in their full size -->
+    <!-- -Plong, used by .ci/run release: also adds the tests tagged long, and runs loops in their full size -->
     <profile>
       <id>long</id>
       <properties>
@@ -1079,7 +1094,7 @@
       </properties>
     </profile>
 
-    <!-- Without -Dquick, the compiler runs Error Prone and NullAway. Their JVM flags are in .mvn/jvm.config. -->
+    <!-- Without -Dquick, the compiler runs NullAway, a check of Error Prone. Their JVM flags are in .mvn/jvm.config. -->
     <profile>
       <id>thorough</id>
       <activation>
@@ -1092,6 +1107,31 @@
       </modules>
       <build>
         <plugins>
+          <!-- The linters see only what is compiled, and Maven would keep the classes of a build with fewer linters. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>remove-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
@@ -1103,7 +1143,7 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <!-- On JDK 17, NullAway needs this flag to read type-use annotations from class files. -->
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xep:MissingSummary:OFF</arg>
+                <arg>${lint.checks}</arg>
                 <arg>-Xep:NullAway:ERROR</arg>
                 <arg>-XepOpt:NullAway:AnnotatedPackages=io.tailrace</arg>
                 <arg>-XepOpt:NullAway:JSpecifyMode=true</arg>

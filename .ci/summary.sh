@@ -10,11 +10,14 @@ print_summary() {
     local name
     printf '\n== Summary after %s s\n' $SECONDS
     print_row step result seconds tests
-    for name in "${step_names[@]}"; do print_step "$name"; done
+    for name in "${step_names[@]}"; do
+        [ "${result[$name]}" = 'next tier' ] || print_step "$name"
+    done
+    print_remainder
     print_totals "$1"
 }
 
-print_row() { printf '%-15s %-11s %7s  %s\n' "$@" | sed 's/ *$//'; }
+print_row() { printf '%-18s %-11s %7s  %s\n' "$@" | sed 's/ *$//'; }
 
 print_step() {
     local seconds='' tests=''
@@ -27,7 +30,28 @@ print_step() {
     awk -F '\t' '$1 != "passed" && !seen[$0]++ { print "    " $1 " " $2 ": " substr($3, 1, 200) }' "$work/$1.tests"
 }
 
-# Counts each test and each step once.
+# Prints the names of the steps whose result matches the pattern, each after a blank.
+steps_with() {
+    local name
+    for name in "${step_names[@]}"; do
+        [[ ! ${result[$name]} =~ $1 ]] || printf ' %s' "$name"
+    done
+}
+
+print_remainder() {
+    local unfinished next_tier ci_mode=''
+    [ "${CI:-}" != true ] || ci_mode='CI=true '
+    unfinished=$(steps_with 'failed|stopped|not reached|skipped')
+    next_tier=$(steps_with 'next tier')
+    if [ -n "$unfinished" ] && [ -z "$module" ]; then echo "To continue: ${ci_mode}.ci/run$unfinished$test_options"; fi
+    if [ -n "$next_tier" ]; then
+        echo "Left to .ci/run release:$next_tier" | fold -s -w 120
+    else
+        echo 'No step is left to another tier.'
+    fi
+}
+
+# Counts each test and each step once. A step of the next tier does not count as skipped.
 print_totals() {
     local name passed=0 failed=0 skipped=0 unfinished=0
     for name in "${step_names[@]}"; do
@@ -38,6 +62,7 @@ print_totals() {
             passed) passed=$((passed + 1)) ;;
             failed) failed=$((failed + 1)) ;;
             skipped | 'left out') skipped=$((skipped + 1)) ;;
+            'next tier') ;;
             *) unfinished=$((unfinished + 1)) ;;
         esac
     done

@@ -1,6 +1,6 @@
 # Provides the programs that the selected steps of .ci/run need. Installs missing ones on Debian or Ubuntu.
 #
-# shellcheck shell=bash disable=SC2154  # jobs.sh sets `work`
+# shellcheck shell=bash disable=SC2154  # jobs.sh, selection.sh and test-sets.sh set the variables
 
 # shellcheck source=.ci/containers/engines.sh
 . .ci/containers/engines.sh
@@ -46,7 +46,7 @@ missing_packages() {
     if wanted examples; then
         has kcat || echo kcat
     fi
-    if wanted verify slow-tests; then
+    if runs_server_tests; then
         [ -x /usr/sbin/pgbouncer ] || echo pgbouncer
     fi
     if wanted packages; then
@@ -65,8 +65,10 @@ missing_packages() {
     fi
 }
 
+runs_server_tests() { [ -n "$module" ] || wanted server-tests setups "${long_steps[@]}"; }
+
 # For the tests of the alerts and of the autoscaler's query.
-needs_prometheus() { wanted verify slow-tests kubernetes && ! { has prometheus && has promtool; }; }
+needs_prometheus() { { runs_server_tests || wanted kubernetes; } && ! { has prometheus && has promtool; }; }
 
 needs_podman() { wanted containers testcontainers && can_run_private_podman && ! machine_engine >/dev/null; }
 
@@ -75,7 +77,7 @@ install_browser() {
     trap '' TERM
     ! has_browser || return 0
     has apt-get || cannot_run 'the browser tests' 'chromium is not on the PATH'
-    nice -n 19 "${apt_get[@]}" install -y --no-install-recommends chromium
+    "${apt_get[@]}" install -y --no-install-recommends chromium
 }
 
 # Without micromamba, the Kubernetes check reports what it lacks.
@@ -83,4 +85,20 @@ download_kubernetes() {
     if ! { has kube-apiserver && has kubectl && has etcd; } && has micromamba; then
         micromamba create -y -q -p "$work/kubernetes" -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
     fi
+}
+
+# Sets JAVA_HOME and the PATH to a JDK 25: the one in JDK25_HOME, an installed one, or that of conda-forge.
+use_jdk_25() {
+    local release homes=("${JAVA_HOME:-}" /usr/lib/jvm/* /Library/Java/JavaVirtualMachines/*/Contents/Home)
+    [ -z "${JDK25_HOME:-}" ] || homes=("$JDK25_HOME")
+    release=$(grep -ls '^JAVA_VERSION="25[."]' "${homes[@]/%//release}" | sed -n 1p) || true
+    if [ -n "$release" ]; then
+        JAVA_HOME=${release%/release}
+    elif [ -z "${JDK25_HOME:-}" ] && has micromamba; then
+        micromamba create -y -q -p "$work/jdk" -c conda-forge openjdk=25
+        JAVA_HOME=$work/jdk/lib/jvm
+    else
+        cannot_run 'the build on JDK 25' 'set JDK25_HOME to the directory of a JDK 25'
+    fi
+    export JAVA_HOME PATH=$JAVA_HOME/bin:$PATH
 }

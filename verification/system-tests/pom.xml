@@ -18,6 +18,7 @@
   <properties>
     <!-- This module is built when most others have finished. -->
     <test.forks>2</test.forks>
+    <test.forks.smoke>2</test.forks.smoke>
     <test.forks.slow>3</test.forks.slow>
     <!-- The packages setups and simulation have the longest classes, and nothing else runs beside this module's end. -->
     <test.order>reversealphabetical</test.order>
@@ -202,6 +203,29 @@
             <houses>${houses}</houses>
           </systemPropertyVariables>
         </configuration>
+      </plugin>
+      <!-- This module ends the build, so it says what the build has not checked. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>name-next-tier</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>bsh-property</goal>
+            </goals>
+            <configuration>
+              <source><![CDATA[
+                if (project.getProperties().getProperty("excludedGroups").contains("smoke")) {
+                    log.info("Of the tests with servers, this build selects only those tagged smoke.");
+                    log.info("Left to .ci/run: " + ("${lint.checks}".contains("DisableAll") ? "Error Prone, " : "")
+                        + "the tests tagged servers or ci, the short proofs, the demo, the image and Compose.");
+                }
+              ]]></source>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <!-- For OldestLibrariesTest: the versions that Spring Boot 3.5.16 manages. -->
       <plugin>

@@ -11,7 +11,7 @@ import org.codehaus.plexus.compiler.javac.JavacCompiler;
 import org.codehaus.plexus.compiler.javac.JavaxToolsCompiler;
 
 /**
- * Compiles with javac, Error Prone's default checks and NullAway. Thread-safe.
+ * Compiles with javac, Error Prone and NullAway. The root pom selects the checks. Thread-safe.
  *
  * <p>The usual set-up puts the linters on javac's processor path. Javac then loads them anew for each of the build's
  * fifty compilations, and the JVM discards their compiled code each time. Here Maven loads them once, with its plugin.

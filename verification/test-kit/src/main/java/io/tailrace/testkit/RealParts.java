@@ -10,7 +10,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Marks a test class that uses the shared PostgreSQL and Kafka servers. Each test with a {@link Stack} parameter gets a
- * fresh one. The class gets the tag {@code servers}, so {@code mvn test} leaves it to {@code mvn verify}.
+ * fresh one. The class gets the tag {@code servers}, so {@code mvn verify} runs only its tests that are tagged
+ * {@code smoke}, and leaves the others to {@code .ci/run}.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

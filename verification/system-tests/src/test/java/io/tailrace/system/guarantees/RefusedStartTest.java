@@ -1,10 +1,10 @@
 package io.tailrace.system.guarantees;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.Health;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
@@ -40,9 +40,7 @@ class RefusedStartTest {
             UUID passed = app.insertEvent("shop.placed", "order", 2);
             stack.execute("SELECT pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) " + SLOT);
 
-            assertThatThrownBy(() -> pipeline.start(PipelineStage.ENGINE))
-                    .isInstanceOf(StartRefused.class)
-                    .hasMessageContaining("engine recover --from-table");
+            assertThat(refusalOfEngine(pipeline)).contains("engine recover --from-table");
             pipeline.stop(PipelineStage.ENGINE).run("engine recover --from-table");
             pipeline.start(PipelineStage.ENGINE);
             UUID after = app.insertEvent("shop.placed", "order", 3);
@@ -60,9 +58,15 @@ class RefusedStartTest {
                 TestPipeline.migrated(stack, settings -> settings.with("namespace", stack.namespace() + "a"))) {
             pipeline.configure(settings -> settings.with("namespace", stack.namespace()));
 
-            assertThatThrownBy(() -> pipeline.start(PipelineStage.ENGINE))
-                    .isInstanceOf(StartRefused.class)
-                    .hasMessageContaining("publish every row twice");
+            assertThat(refusalOfEngine(pipeline)).contains("publish every row twice");
         }
+    }
+
+    /** Reads the engine's health, because a slow start returns before the engine refuses. */
+    private static String refusalOfEngine(TestPipeline pipeline) {
+        Throwable failure = catchThrowable(() -> pipeline.start(PipelineStage.ENGINE));
+        Health health = pipeline.health(PipelineStage.ENGINE);
+        assertThat(health.state()).as("after " + failure).isEqualTo(Health.State.FAILED);
+        return health.detail();
     }
 }

@@ -52,7 +52,7 @@ class CodeSizeTest {
     @Test
     void mainFilesHaveAtMost400LinesOfCode() throws IOException {
         List<Path> sources = RepositoryFiles.find("", ".*\\.java").stream()
-                .filter(file -> file.toString().contains("/src/main/"))
+                .filter(file -> file.toString().contains("/src/main/java/"))
                 .toList();
         List<String> tooLong = new ArrayList<>();
         for (Path file : sources) {
