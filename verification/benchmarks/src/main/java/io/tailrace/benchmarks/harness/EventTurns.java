@@ -86,16 +86,18 @@ public final class EventTurns {
                 .orElseThrow(() -> running.jvm.failure("does not read the WAL"));
         Batch batch;
         TurnMeter meter;
+        long startMicros;
         signal("STOP", sender);
         try {
             batch = insert(rows);
             meter = environment.beginTurn(running);
+            // The check and the clock precede the signal, because rows can arrive before the kill command has exited.
+            if (batch.arrivals().count() > 0) {
+                throw running.jvm.failure("read the backlog before its turn");
+            }
+            startMicros = ResourceUsage.nowMicros();
         } finally {
             signal("CONT", sender);
-        }
-        long startMicros = ResourceUsage.nowMicros();
-        if (batch.arrivals().count() > 0) {
-            throw running.jvm.failure("read the backlog before its turn");
         }
         await(batch, rows, () -> {});
         long endMicros = IntStream.range(0, rows)
