@@ -725,10 +725,10 @@
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <trimStackTrace>true</trimStackTrace>
             <properties>
-              <!-- jqwik reports seeds only on failure, and stores failed samples under target/. -->
+              <!-- jqwik reports seeds only on failure, and stores no failed samples, which would change the next run. -->
               <configurationParameters>
                 jqwik.reporting.onlyfailures = true
-                jqwik.database = target/jqwik-database
+                jqwik.database =
               </configurationParameters>
             </properties>
           </configuration>

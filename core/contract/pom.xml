@@ -20,4 +20,19 @@
   <properties>
     <module.name>io.tailrace.contract</module.name>
   </properties>
+
+  <dependencies>
+    <!-- Only for the seed of the jqwik properties, so without the servers. -->
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>test-kit</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+  </dependencies>
 </project>

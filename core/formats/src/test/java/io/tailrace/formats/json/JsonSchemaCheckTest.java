@@ -141,7 +141,7 @@ class JsonSchemaCheckTest {
                 .hasSize(10);
     }
 
-    @Property(seed = "1", tries = 300)
+    @Property(tries = 300)
     void noViolationShowsThePayload(@ForAll("schemas") String schema, @ForAll("payloads") String payload)
             throws InvalidContractException {
         assertThat(check(schema("{'x-secret':true,'allOf':[" + schema + "]}"), payload))
@@ -149,7 +149,7 @@ class JsonSchemaCheckTest {
     }
 
     /** Without line ends and spaces, these characters mean the same to the JDK as in ECMA-262. */
-    @Property(seed = "1", tries = 3_000)
+    @Property(tries = 3_000)
     void bothMatchersAgreeWithTheUntranslatedPattern(
             @ForAll @StringLength(max = 7) @Chars({'a', 'b', '(', ')', '|', '*', '+', '?', '.', '^', '$'})
                     String pattern,
@@ -166,7 +166,7 @@ class JsonSchemaCheckTest {
     }
 
     /** The JDK accepts the translation, so RE2/J must too wherever it is chosen. */
-    @Property(seed = "1", tries = 3_000)
+    @Property(tries = 3_000)
     void everyAcceptedPatternCompiles(
             @ForAll
                     @StringLength(max = 8)

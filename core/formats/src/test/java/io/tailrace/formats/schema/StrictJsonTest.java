@@ -78,21 +78,21 @@ class StrictJsonTest {
         assertThat(problem('"' + "a".repeat(Limits.PAYLOAD_BYTES - 1) + '"')).isEqualTo("a payload of at most 8 MiB");
     }
 
-    @Property(seed = "1", tries = 2_000)
+    @Property(tries = 2_000)
     void acceptsOrRefusesAnyTextWithoutQuotingIt(
             @ForAll @StringLength(max = 12) @Chars({'{', '}', '[', ']', '"', ':', ',', '\\', '-', '.', 'e', '7', 'Q'})
                     String text) {
         assertThat(problem(text)).doesNotContain("Q", "7");
     }
 
-    @Property(seed = "1")
+    @Property
     void keepsDigitsAndScale(@ForAll BigInteger digits, @ForAll @IntRange(min = -300, max = 300) int scale)
             throws StrictJson.MalformedException {
         BigDecimal number = new BigDecimal(digits.pow(3), scale);
         assertThat(parse(number.toString()).decimalValue()).isEqualTo(number);
     }
 
-    @Property(seed = "1")
+    @Property
     void acceptsEveryFloatAsItIsPrinted(@ForAll long bits) {
         double wide = Double.longBitsToDouble(bits);
         float narrow = Float.intBitsToFloat((int) bits);
@@ -114,7 +114,7 @@ class StrictJsonTest {
         assertThat(Numbers.toLong(parse("9223372036854775808"))).isEmpty();
     }
 
-    @Property(seed = "1")
+    @Property
     void readsTimesAsTheJdkWritesThem(
             @ForAll long epochNanos, @ForAll @LongRange(min = -18 * 60, max = 18 * 60) long offsetMinutes) {
         Instant time = Instant.EPOCH.plusNanos(epochNanos);

@@ -28,7 +28,7 @@ class PropertiesTreeTest {
                 .hasMessageStartingWith("a.b is set in conflicting forms");
     }
 
-    @Property(seed = "1")
+    @Property
     void keepsValueOrNamesKey(@ForAll @Chars({'a', '0', '.', '[', ']'}) @StringLength(max = 12) String key) {
         try {
             assertThat(tree(Map.of(key, "value")).toString()).contains("value");
