@@ -6,9 +6,12 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Records each command in the table {@code effect}. A row in {@code fault} rejects a name, or delays it if it has no error. */
 public final class ShopHandler implements CommandHandler {
+
+    private static final AtomicInteger TIMEOUTS = new AtomicInteger();
 
     @Override
     public Set<String> names() {
@@ -24,7 +27,8 @@ public final class ShopHandler implements CommandHandler {
             if (fault.next()) {
                 String error = fault.getString(1);
                 if ("timeout".equals(error)) {
-                    String id = new String(new Random().ints(8, 'a', 'z' + 1).toArray(), 0, 8);
+                    Random random = new Random(TIMEOUTS.incrementAndGet());
+                    String id = new String(random.ints(8, 'a', 'z' + 1).toArray(), 0, 8);
                     throw new IllegalStateException("the call failed", new SocketTimeoutException("no answer for ch_" + id));
                 }
                 return error == null ? Result.snooze(Instant.now().plusSeconds(1)) : Result.rejected(error);

@@ -1,5 +1,6 @@
 package io.tailrace.router;
 
+import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -54,7 +55,7 @@ class ClusterCrashTest {
     @Timeout(1_800)
     @Tag("long")
     void noEventIsLostOrDuplicatedWhenBrokerAndRouterAreKilled() {
-        long seed = System.nanoTime();
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         List<CommitHistory.Row> rows = new ArrayList<>();
         ChildJvm router = null;

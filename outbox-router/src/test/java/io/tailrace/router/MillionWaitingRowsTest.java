@@ -1,5 +1,6 @@
 package io.tailrace.router;
 
+import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,7 +51,7 @@ class MillionWaitingRowsTest {
     private static final Pattern USED_HEAP =
             Pattern.compile("(?:def new|tenured) generation.*?used (\\d+)K", Pattern.DOTALL);
 
-    private final long seed = System.nanoTime();
+    private final long seed = TestSeed.get();
     private final Random random = new Random(seed);
 
     @TempDir

@@ -1,5 +1,6 @@
 package io.tailrace.router;
 
+import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -110,7 +111,7 @@ class OutboxRouterTest {
     @Tag("long")
     void repeatedKillsCauseNoLossDuplicatesOrReordering(Stack stack) {
         String ns = stack.namespace();
-        long seed = System.nanoTime();
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         List<CommitHistory.Row> rows = new ArrayList<>();
         int written = 0;

@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.proof.cluster.ClusterFault;
@@ -29,7 +30,7 @@ class ProveClusterTest {
     private static void prove(List<ClusterFault> faults) {
         String names = faults.stream().map(String::valueOf).collect(Collectors.joining(","));
         try (ChildJvm proof = ChildJvm.of("io.tailrace.cli.Tailrace")
-                .arguments("prove", "cluster", "--fault", names)
+                .arguments("prove", "cluster", "--fault", names, "--seed", Long.toString(TestSeed.get()))
                 .start()) {
             int exitCode = proof.awaitExit(Duration.ofMinutes(10 + 2L * faults.size()));
             String printed = String.join("\n", proof.output());

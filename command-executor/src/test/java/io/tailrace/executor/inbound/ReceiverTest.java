@@ -1,5 +1,6 @@
 package io.tailrace.executor.inbound;
 
+import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -268,7 +269,7 @@ class ReceiverTest {
     @Test
     @Tag("ci")
     void randomRepeatsSeeksAndLostSessionsChangeNothing(Stack stack) throws Exception {
-        long seed = Long.getLong("tailrace.seed", new Random().nextLong());
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);

@@ -1,5 +1,6 @@
 package io.tailrace.schema;
 
+import io.tailrace.testkit.TestSeed;
 import static io.tailrace.schema.SchemaTestDatabase.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,7 +32,7 @@ import org.postgresql.util.ServerErrorMessage;
 @RealParts
 class RowRulesTest {
 
-    private static final long SEED = Long.getLong("seed", 42);
+    private static final long SEED = TestSeed.get();
     private static final int RANDOM_ROWS = 300;
     private static final String ID = "00000000-0000-0000-0000-000000000001";
 

@@ -1,5 +1,6 @@
 package io.tailrace.router.metrics;
 
+import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -26,7 +27,7 @@ class DeadLetterCounterTest {
     @Test
     void gaugesEqualTheListAfterEveryRecord() {
         for (String channel : List.of(Topics.EVENTS, Topics.COMMANDS)) {
-            long seed = System.nanoTime();
+            long seed = TestSeed.get();
             Random random = new Random(seed);
             SimpleMeterRegistry registry = new SimpleMeterRegistry();
             DeadLetterMetrics gauges = new DeadLetterMetrics(registry, Clock.systemUTC(), channel);

@@ -1,5 +1,6 @@
 package io.tailrace.router.metrics;
 
+import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -17,7 +18,7 @@ class DeadLetterHashTableTest {
 
     @Test
     void behavesLikeHashMap() {
-        long seed = System.nanoTime();
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         DeadLetterHashTable table = new DeadLetterHashTable();
         Map<Long, Long> map = new HashMap<>();

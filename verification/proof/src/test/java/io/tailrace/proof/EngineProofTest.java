@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -64,7 +63,7 @@ class EngineProofTest {
 
     static ProofResult run(Path directory, ResumeMode resume, WorkloadKind workload, List<Phase> phases)
             throws Exception {
-        long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
+        long seed = Long.getLong("tailrace.seed", 1);
         EngineProofSettings settings = new EngineProofSettings(phases, seed, workload, resume);
         ProofResult verdict = EngineProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());

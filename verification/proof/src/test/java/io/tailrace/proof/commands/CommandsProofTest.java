@@ -7,7 +7,6 @@ import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofResult;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -40,7 +39,7 @@ class CommandsProofTest {
     }
 
     private ProofResult run(int kills, Guarantee guarantee) throws Exception {
-        long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
+        long seed = Long.getLong("tailrace.seed", 1);
         KillSettings settings = new KillSettings(kills, seed, guarantee);
         ProofResult verdict = CommandsProof.run(settings, Duration.ZERO, directory, System.out::println, () -> false);
         System.out.println(verdict.json());

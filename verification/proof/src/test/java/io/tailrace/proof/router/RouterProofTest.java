@@ -6,7 +6,6 @@ import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofResult;
 import java.nio.file.Path;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -40,7 +39,7 @@ class RouterProofTest {
     }
 
     private ProofResult run(int kills, Guarantee guarantee) throws Exception {
-        long seed = Long.getLong("tailrace.seed", new Random().nextInt(Integer.MAX_VALUE));
+        long seed = Long.getLong("tailrace.seed", 1);
         KillSettings settings = new KillSettings(kills, seed, guarantee);
         ProofResult verdict = RouterProof.run(settings, directory, System.out::println, () -> false);
         System.out.println(verdict.json());

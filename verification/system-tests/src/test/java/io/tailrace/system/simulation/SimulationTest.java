@@ -1,5 +1,6 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.tailrace.testkit.RealParts;
@@ -13,20 +14,23 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs generated fault scenarios and checks the delivery guarantees. {@code -Dsimulation.seed=N} sets the first seed. */
+/** Runs generated fault scenarios and checks the delivery guarantees. {@code -Dtailrace.seed=N} sets the first seed. */
 @RealParts
 class SimulationTest {
 
     private static final int SCENARIO_COUNT = Integer.getInteger("simulation.histories", TestSize.of(1_500, 3_000));
 
-    private static final Duration RUN_DURATION = Duration.parse(System.getProperty("simulation.time", "PT1M"));
+    private static final int FURTHER_COUNT = 1_000;
+
+    /** The further seeds go on for at least this long. Zero by default, so that every machine runs the same seeds. */
+    private static final Duration RUN_DURATION = Duration.parse(System.getProperty("simulation.time", "PT0S"));
 
     /** Deterministic: every build runs the same scenarios. */
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     @Tag("ci")
     void fixedSeedsViolateNoGuarantee(Stack stack) throws Exception {
-        long first = Long.getLong("simulation.seed", 1);
+        long first = TestSeed.get();
         try (ScenarioRunner runner = new ScenarioRunner(stack)) {
             for (int i = 0; i < SCENARIO_COUNT; i++) {
                 runSeed(runner, first + i);
@@ -37,14 +41,14 @@ class SimulationTest {
     @Test
     @Tag("long")
     @Timeout(value = 30, unit = TimeUnit.DAYS)
-    void randomSeedsViolateNoGuarantee(Stack stack) throws Exception {
-        long first = Long.getLong("simulation.seed", new SplittableRandom().nextLong(Long.MAX_VALUE / 2));
+    void furtherSeedsViolateNoGuarantee(Stack stack) throws Exception {
+        long first = TestSeed.get() + SCENARIO_COUNT;
         long seed = first;
         try (ScenarioRunner runner = new ScenarioRunner(stack)) {
             long end = System.nanoTime() + RUN_DURATION.toNanos();
             do {
                 runSeed(runner, seed++);
-            } while (System.nanoTime() - end < 0);
+            } while (seed - first < FURTHER_COUNT || System.nanoTime() - end < 0);
         }
         System.out.printf("%d seeds from %d violated no guarantee%n", seed - first, first);
     }
@@ -55,11 +59,11 @@ class SimulationTest {
         try {
             violation = runner.run(scenario);
         } catch (SQLException | RuntimeException e) {
-            throw new AssertionError("-Dsimulation.seed=%d:%n%s".formatted(seed, scenario), e);
+            throw new AssertionError("-Dtailrace.seed=%d:%n%s".formatted(seed, scenario), e);
         }
         if (violation != null) {
             SimulationScenario shortest = runner.shrink(scenario, violation.guarantee());
-            fail("-Dsimulation.seed=%d: %s%nShortest failing scenario:%n%s", seed, violation.getMessage(), shortest);
+            fail("-Dtailrace.seed=%d: %s%nShortest failing scenario:%n%s", seed, violation.getMessage(), shortest);
         }
     }
 }

@@ -50,10 +50,10 @@
  * {@link io.tailrace.system.simulation.RegressionScenariosTest} runs.
  *
  * <p>The profile {@code ci} runs fixed seeds. A seed always gives the same result, because ids, jitter and clocks
- * depend only on the scenario. The profile {@code long} also runs random seeds:
+ * depend only on the scenario. The profile {@code long} runs more seeds. To explore, choose a first seed and a time:
  *
  * <pre>
- * mvn test -Plong -pl verification/system-tests -am -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dsimulation.time=PT3H
+ * mvn test -Plong -pl verification/system-tests -am -Dtest=SimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dtailrace.seed=1000000 -Dsimulation.time=PT3H
  * </pre>
  */
 @NullMarked
