@@ -1,5 +1,6 @@
 package io.tailrace.engine;
 
+import static org.awaitility.Awaitility.await;
 import static io.tailrace.engine.EngineFixture.header;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -230,11 +231,12 @@ class MappingTest {
             assertThat(TopicReader.text(fixture.awaitRecord(fixture.topics.rawEvents(), after)
                             .value()))
                     .isEqualTo("2");
-            assertThat(fixture.registry
+            // The engine counts a batch after its commit.
+            await().atMost(EngineFixture.TIMEOUT).untilAsserted(() -> assertThat(fixture.registry
                             .get("tailrace.engine.payloads.omitted")
                             .counter()
                             .count())
-                    .isEqualTo(omitted.size() + 1);
+                    .isEqualTo(omitted.size() + 1));
         }
     }
 

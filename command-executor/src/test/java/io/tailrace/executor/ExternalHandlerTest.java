@@ -67,9 +67,8 @@ class ExternalHandlerTest {
             UUID id = shop.insert("call", null);
             shop.sendDue(id, "call", null, 0);
             shop.awaitUntil(() -> concurrency.size() == 1);
-            assertThat(shop.count("SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'"))
-                    .as("no transaction is open")
-                    .isZero();
+            // No transaction stays open while the handler runs. Each renewal of the lease opens a short one.
+            shop.awaitCount("SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'", 0);
             // Duplicate records, direct and redelivered, reach other workers of both executors.
             shop.executor(shop.config, meters, slow);
             shop.sendDue(id, "call", null, 0);

@@ -255,6 +255,7 @@ class FastPathTest {
             two.sendViaKafka(id);
             two.awaitOutcome("failed", 1);
             assertThat(two.row(id)).isEqualTo("PENDING turn=1 attempts=1");
+            two.shop.awaitMeter(two.meters, "tailrace.executor.attempts", "name", "shop.ordered", 1);
             assertThat(ExecutorFixture.count(two.meters, "tailrace.executor.attempts", "name", "shop.ordered"))
                     .isEqualTo(1);
             two.billing.failing.clear();

@@ -120,10 +120,13 @@ class RouterOutageTest {
         write("to.deleted", "to.forbidden");
         awaitHealthDetail(deleted + " is MISSING");
         awaitHealthDetail(forbidden + " is FORBIDDEN");
-        assertThat(topicDown(deleted, "missing")).isTrue();
+        // The health changes during a check, and the gauges at its end.
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+assertThat(topicDown(deleted, "missing")).isTrue();
         assertThat(topicDown(forbidden, "forbidden")).isTrue();
         assertThat(registry.get("tailrace.router.destinations.down").gauge().value())
                 .isEqualTo(2);
+});
         write("to.good");
         awaitDelivered(ns + ".to.good");
         outlastRetryBudget();

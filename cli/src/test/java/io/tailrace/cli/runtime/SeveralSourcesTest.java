@@ -98,10 +98,11 @@ class SeveralSourcesTest {
                 awaitEventsOf(stack, config, healthy, down);
                 await().atMost(TIMEOUT).until(() -> !engines.health().detail().contains("source " + down + " is"));
                 assertThat(engines.health().detail()).contains("source " + altered + " is failed");
-                assertThat(registry.find("tailrace.engine.rows").counters().stream()
+                // An engine counts a batch after its commit.
+                await().atMost(TIMEOUT).untilAsserted(() -> assertThat(registry.find("tailrace.engine.rows").counters().stream()
                                 .filter(rows -> rows.count() == 1)
                                 .map(rows -> rows.getId().getTag("slot")))
-                        .containsExactlyInAnyOrder(slot(config, healthy), slot(config, down));
+                        .containsExactlyInAnyOrder(slot(config, healthy), slot(config, down)));
 
                 execute(
                         stack,

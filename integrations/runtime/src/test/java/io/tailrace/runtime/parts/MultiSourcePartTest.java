@@ -36,6 +36,7 @@ class MultiSourcePartTest {
 
     @BeforeEach
     void attachAppender() {
+        log.list = new CopyOnWriteArrayList<>();
         log.start();
         logger().addAppender(log);
     }
@@ -61,6 +62,7 @@ class MultiSourcePartTest {
             awaitRestarts(failing, 3);
             failing.refusal = null;
             await().until(() -> parts.health().isReady());
+            awaitRestartLogged();
             assertThat(logged())
                     .containsExactly(
                             refusalMessage("slot is gone, the log ends at 0/1A2B now"),
@@ -81,6 +83,7 @@ class MultiSourcePartTest {
             parts.start();
             failing.created.get(0).health = new Health(State.FAILED, "it has said so");
             await().until(() -> failing.created.size() > 1 && parts.health().isReady());
+            awaitRestartLogged();
             assertThat(logged()).containsExactly("The engine of source ailing has restarted");
             failing.created.get(1).health = new Health(State.WAITING, "for the database");
             await().until(() -> parts.health().detail().contains("ailing is waiting"));
@@ -124,6 +127,7 @@ class MultiSourcePartTest {
             failing.failsToCreate = false;
             failing.refusal = null;
             await().until(() -> parts.health().isReady());
+            awaitRestartLogged();
             assertThat(logged())
                     .containsExactly(
                             refusalMessage("mend me"),
@@ -168,6 +172,11 @@ class MultiSourcePartTest {
     private static void awaitRestarts(FakePartFactory factory, int starts) {
         int expected = factory.created.size() + starts;
         await().until(() -> factory.created.size() >= expected);
+    }
+
+    /** The supervisor logs a restart after the health has changed. */
+    private void awaitRestartLogged() {
+        await().until(() -> logged().contains("The engine of source ailing has restarted"));
     }
 
     private List<String> logged() {
