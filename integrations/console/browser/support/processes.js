@@ -1,5 +1,6 @@
 // Starts Tailrace and the browser.
 import {execFileSync, spawn} from 'node:child_process';
+import dgram from 'node:dgram';
 import {once} from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
@@ -60,11 +61,25 @@ export function temporaryDirectory() {
   return directory;
 }
 
+/**
+ * Reserves ports until this process ends, as LocalPorts does. They lie below the ephemeral ports, which any connection
+ * could take before the server starts. The UDP port of the same number is the lock between processes.
+ */
 export async function freePorts(count) {
-  const servers = Array.from({length: count}, () => net.createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => server.address().port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  const ports = [];
+  for (let port = 20_000; ports.length < count; port++) {
+    try {
+      await once(dgram.createSocket('udp4').unref().bind(port, '127.0.0.1'), 'listening');
+      const server = net.createServer().listen(port, '127.0.0.1');
+      await once(server, 'listening');
+      await once(server.close(), 'close');
+      ports.push(port);
+    } catch (error) {
+      if (error.code !== 'EADDRINUSE') {
+        throw error;
+      }
+    }
+  }
   return ports;
 }
 

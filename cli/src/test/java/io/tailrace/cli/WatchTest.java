@@ -1,5 +1,6 @@
 package io.tailrace.cli;
 
+import io.tailrace.embedded.LocalPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.output.ExitCodes;
@@ -50,7 +51,7 @@ class WatchTest {
                 namespace: shop
                 source: {host: 127.0.0.1, port: %d, database: shop, user: app}
                 kafka: {bootstrap-servers: "kafka:9092"}
-                """.formatted(closedPort()));
+                """.formatted(LocalPorts.findFree()));
         String[] arguments = {"-c", file.toString(), "commands", "count", "--watch"};
         PrintWriter closedAfterTwoRounds = new PrintWriter(screen) {
             @Override
@@ -78,11 +79,5 @@ class WatchTest {
         assertThat(CliRunner.tailrace("dlq", "replays", "--watch", "--stop", "x")
                         .exitCode())
                 .isEqualTo(ExitCodes.USAGE);
-    }
-
-    private static int closedPort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 }
