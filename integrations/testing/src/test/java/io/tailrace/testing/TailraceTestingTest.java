@@ -181,7 +181,7 @@ class TailraceTestingTest {
         });
         TailraceTesting tailrace = TailraceTesting.on(connection, Handlers.of(tick));
         kit[0] = tailrace;
-        Instant midnight = Instant.parse("2031-02-01T00:00:00Z");
+        Instant midnight = Instant.parse("2131-02-01T00:00:00Z");
 
         CLIENT.commands().schedule(connection, job("tick", null, 0), midnight);
         assertThat(tailrace.drain()).isEmpty();
@@ -201,7 +201,7 @@ class TailraceTestingTest {
         assertThat(tailrace.scheduled("tick").get(0).runAt())
                 .as("run_at is unchanged by the run")
                 .isEqualTo(midnight);
-        assertThat(now(connection)).as("outside a handler").isBefore("2031-01-01T00:00:00Z");
+        assertThat(now(connection)).as("outside a handler").isBefore("2131-01-01T00:00:00Z");
 
         assertThat(tailrace.drain()).as("its successor is not due").isEmpty();
         tailrace.advance(Duration.ofHours(1).plusSeconds(5));
@@ -235,7 +235,7 @@ class TailraceTestingTest {
         });
         insertParents(1, 2, 3, 4);
         TailraceTesting tailrace = TailraceTesting.on(connection, Handlers.of(step));
-        tailrace.setClock(Instant.parse("2031-01-01T00:00:00Z"));
+        tailrace.setClock(Instant.parse("2131-01-01T00:00:00Z"));
         CLIENT.commands().schedule(connection, job("step", "a", 1));
         CLIENT.commands().schedule(connection, job("step", "a", 2));
         CLIENT.commands().schedule(connection, job("step", "b", 3));
@@ -247,7 +247,7 @@ class TailraceTestingTest {
         assertThat(first.get(0).error()).contains("java.lang.IllegalStateException: not yet");
         assertThat(first.get(0).againAt().orElseThrow())
                 .as("the retry delay has no jitter")
-                .isBetween("2031-01-01T00:00:10Z", "2031-01-01T00:00:12Z");
+                .isBetween("2131-01-01T00:00:10Z", "2131-01-01T00:00:12Z");
         assertThat(first.get(2).outcome()).isEqualTo(Run.Outcome.DEAD);
         assertThat(first.get(2).reason()).contains(Reason.REJECTED);
         assertThat(count("done")).as("failures roll back").isEqualTo(1);
@@ -295,11 +295,11 @@ class TailraceTestingTest {
                 .origin(() -> new Origin("acme", "u7", null, null, null, null))
                 .build();
         kit[0] = tailrace;
-        tailrace.setClock(Instant.parse("2031-01-01T00:00:00Z"));
+        tailrace.setClock(Instant.parse("2131-01-01T00:00:00Z"));
 
         Run snoozed = tailrace.run(Command.of("snooze"));
         assertThat(snoozed.outcome()).isEqualTo(Run.Outcome.SNOOZED);
-        assertThat(snoozed.againAt().orElseThrow()).isBetween("2031-01-01T00:03:00Z", "2031-01-01T00:03:02Z");
+        assertThat(snoozed.againAt().orElseThrow()).isBetween("2131-01-01T00:03:00Z", "2131-01-01T00:03:02Z");
         assertThat(CLIENT.commands().cancel(connection, snoozed.id())).hasToString("OK");
         assertThat(tailrace.run(Command.of("away")).outcome()).isEqualTo(Run.Outcome.UNAVAILABLE);
         assertThat(tailrace.run(Command.of("broken-sql")).outcome()).isEqualTo(Run.Outcome.FAILED);
