@@ -1,5 +1,6 @@
 package io.tailrace.testkit;
 
+import java.time.Duration;
 import io.tailrace.embedded.harness.JavaProcess;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -71,6 +72,14 @@ public final class ChildJvm extends JavaProcess {
             command.addAll(arguments);
             return new ChildJvm(mainClass, classPath, command);
         }
+    }
+
+    /** Afterwards, {@link #output} no longer changes. */
+    @Override
+    public int awaitExit(Duration timeout) {
+        int exitCode = super.awaitExit(timeout);
+        awaitEndOfOutput();
+        return exitCode;
     }
 
     @Override

@@ -41,6 +41,25 @@ class ChildJvmTest {
         }
     }
 
+    /** Prints one line after its first input, and exits. */
+    public static final class LastLine {
+        public static void main(String[] arguments) throws Exception {
+            System.out.println("read " + (char) System.in.read());
+        }
+    }
+
+    @Test
+    void outputIsCompleteAfterTheExit() {
+        try (ChildJvm child = ChildJvm.of(LastLine.class).start()) {
+            // The lock holds up the thread that collects the lines, as a busy machine does.
+            synchronized (child) {
+                child.send("x");
+                assertThat(child.awaitExit(TIMEOUT)).isZero();
+                assertThat(child.output()).contains("read x");
+            }
+        }
+    }
+
     @Test
     void killSkipsShutdownHooks() {
         ChildJvm child = ChildJvm.of(Counter.class).arguments("x").start();

@@ -179,6 +179,22 @@ public class JavaProcess implements AutoCloseable {
         return process.exitValue();
     }
 
+    /** Waits until the last line has been read, which can be after the exit. */
+    protected synchronized void awaitEndOfOutput() {
+        long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
+        while (!ended) {
+            long remainingNanos = deadline - System.nanoTime();
+            if (remainingNanos <= 0) {
+                throw failure("did not close its output within " + EXIT_TIMEOUT);
+            }
+            try {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+            } catch (InterruptedException e) {
+                throw interrupted(e);
+            }
+        }
+    }
+
     @Override
     public void close() {
         kill();
