@@ -197,10 +197,10 @@ class UnusualRowsTest {
                 .atMost(TIMEOUT)
                 .pollInterval(Duration.ofSeconds(2))
                 .untilAsserted(() -> {
-                    if (replayEvent(event) == Replay.Outcome.REPLAYED) {
-                        await().atMost(Duration.ofSeconds(5))
-                                .until(() -> !records(pipeline.destination("big"), event)
-                                        .isEmpty());
+                    int before = replayCount(event);
+if (replayEvent(event) == Replay.Outcome.REPLAYED) {
+await("the event is delivered or dead again").atMost(TIMEOUT)
+.until(() -> !records(pipeline.destination("big"), event).isEmpty() || replayCount(event) > before);
                     }
                     assertThat(records(pipeline.destination("big"), event)).isNotEmpty();
                 });
@@ -240,6 +240,11 @@ class UnusualRowsTest {
                     .all()
                     .get();
         }
+    }
+
+    /** Zero if the event has no dead letter. */
+    private static int replayCount(UUID event) {
+        return pipeline.deadLetters().find(Topics.EVENTS, event.toString()).map(DeadLetter::replayCount).orElse(0);
     }
 
     private static Replay.@Nullable Outcome replayEvent(UUID event) {
