@@ -1,8 +1,8 @@
 package io.tailrace.engine;
 
-import static org.awaitility.Awaitility.await;
 import static io.tailrace.engine.EngineFixture.header;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -232,11 +232,12 @@ class MappingTest {
                             .value()))
                     .isEqualTo("2");
             // The engine counts a batch after its commit.
-            await().atMost(EngineFixture.TIMEOUT).untilAsserted(() -> assertThat(fixture.registry
-                            .get("tailrace.engine.payloads.omitted")
-                            .counter()
-                            .count())
-                    .isEqualTo(omitted.size() + 1));
+            await().atMost(EngineFixture.TIMEOUT)
+                    .untilAsserted(() -> assertThat(fixture.registry
+                                    .get("tailrace.engine.payloads.omitted")
+                                    .counter()
+                                    .count())
+                            .isEqualTo(omitted.size() + 1));
         }
     }
 

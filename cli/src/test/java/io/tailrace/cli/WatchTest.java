@@ -1,14 +1,12 @@
 package io.tailrace.cli;
 
-import io.tailrace.embedded.LocalPorts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.TerminalWriter;
-import java.io.IOException;
+import io.tailrace.embedded.LocalPorts;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;

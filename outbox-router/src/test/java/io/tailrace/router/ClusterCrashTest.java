@@ -1,11 +1,11 @@
 package io.tailrace.router;
 
-import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.testkit.BrokerProcess;
 import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.TestSeed;
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
 import java.nio.file.Path;

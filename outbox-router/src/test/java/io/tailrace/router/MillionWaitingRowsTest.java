@@ -1,6 +1,5 @@
 package io.tailrace.router;
 
-import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +7,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.testkit.BrokerProcess;
 import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.TestSeed;
 import io.tailrace.testkit.TopicReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -122,11 +122,11 @@ class RouterOutageTest {
         awaitHealthDetail(forbidden + " is FORBIDDEN");
         // The health changes during a check, and the gauges at its end.
         await().atMost(TIMEOUT).untilAsserted(() -> {
-assertThat(topicDown(deleted, "missing")).isTrue();
-        assertThat(topicDown(forbidden, "forbidden")).isTrue();
-        assertThat(registry.get("tailrace.router.destinations.down").gauge().value())
-                .isEqualTo(2);
-});
+            assertThat(topicDown(deleted, "missing")).isTrue();
+            assertThat(topicDown(forbidden, "forbidden")).isTrue();
+            assertThat(registry.get("tailrace.router.destinations.down").gauge().value())
+                    .isEqualTo(2);
+        });
         write("to.good");
         awaitDelivered(ns + ".to.good");
         outlastRetryBudget();

@@ -99,10 +99,11 @@ class SeveralSourcesTest {
                 await().atMost(TIMEOUT).until(() -> !engines.health().detail().contains("source " + down + " is"));
                 assertThat(engines.health().detail()).contains("source " + altered + " is failed");
                 // An engine counts a batch after its commit.
-                await().atMost(TIMEOUT).untilAsserted(() -> assertThat(registry.find("tailrace.engine.rows").counters().stream()
-                                .filter(rows -> rows.count() == 1)
-                                .map(rows -> rows.getId().getTag("slot")))
-                        .containsExactlyInAnyOrder(slot(config, healthy), slot(config, down)));
+                await().atMost(TIMEOUT)
+                        .untilAsserted(() -> assertThat(registry.find("tailrace.engine.rows").counters().stream()
+                                        .filter(rows -> rows.count() == 1)
+                                        .map(rows -> rows.getId().getTag("slot")))
+                                .containsExactlyInAnyOrder(slot(config, healthy), slot(config, down)));
 
                 execute(
                         stack,

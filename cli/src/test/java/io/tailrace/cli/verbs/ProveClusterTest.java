@@ -1,10 +1,10 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.proof.cluster.ClusterFault;
 import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.TestSeed;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;

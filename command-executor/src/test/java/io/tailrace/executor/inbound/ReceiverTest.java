@@ -1,11 +1,11 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSeed;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;

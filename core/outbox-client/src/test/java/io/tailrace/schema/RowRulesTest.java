@@ -1,12 +1,12 @@
 package io.tailrace.schema;
 
-import io.tailrace.testkit.TestSeed;
 import static io.tailrace.schema.SchemaTestDatabase.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSeed;
 import java.io.IOException;
 import java.io.StringReader;
 import java.sql.Connection;

@@ -1,6 +1,5 @@
 package io.tailrace.router.metrics;
 
-import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -12,6 +11,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.testkit.TestSeed;
 import java.time.Clock;
 import java.util.Collections;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.tailrace.router.metrics;
 
-import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.testkit.MutableClock;
+import io.tailrace.testkit.TestSeed;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

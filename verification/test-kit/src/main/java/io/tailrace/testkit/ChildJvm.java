@@ -1,9 +1,9 @@
 package io.tailrace.testkit;
 
-import java.time.Duration;
 import io.tailrace.embedded.harness.JavaProcess;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -28,7 +28,10 @@ final class SharedServers {
         if (server == null) {
             // Tests kill the server but not the machine, so what it has written survives without a flush to the disk.
             // Autovacuum would change a test's pages, plans and row order at a moment that the test cannot choose.
-            server = EmbeddedPostgres.builder().setting("fsync", "off").setting("autovacuum", "off").start();
+            server = EmbeddedPostgres.builder()
+                    .setting("fsync", "off")
+                    .setting("autovacuum", "off")
+                    .start();
             postgres = server;
         }
         return server;

@@ -43,7 +43,8 @@ class PropertySeedHookTest {
             return false;
         }
         try (Stream<Path> files = Files.walk(sources)) {
-            for (Path file : files.filter(each -> each.toString().endsWith(".java")).toList()) {
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(".java")).toList()) {
                 if (Files.readString(file).contains("\nimport net.jqwik.")) {
                     return true;
                 }

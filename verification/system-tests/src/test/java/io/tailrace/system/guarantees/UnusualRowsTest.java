@@ -198,9 +198,12 @@ class UnusualRowsTest {
                 .pollInterval(Duration.ofSeconds(2))
                 .untilAsserted(() -> {
                     int before = replayCount(event);
-if (replayEvent(event) == Replay.Outcome.REPLAYED) {
-await("the event is delivered or dead again").atMost(TIMEOUT)
-.until(() -> !records(pipeline.destination("big"), event).isEmpty() || replayCount(event) > before);
+                    if (replayEvent(event) == Replay.Outcome.REPLAYED) {
+                        await("the event is delivered or dead again")
+                                .atMost(TIMEOUT)
+                                .until(() -> !records(pipeline.destination("big"), event)
+                                                .isEmpty()
+                                        || replayCount(event) > before);
                     }
                     assertThat(records(pipeline.destination("big"), event)).isNotEmpty();
                 });
@@ -244,7 +247,10 @@ await("the event is delivered or dead again").atMost(TIMEOUT)
 
     /** Zero if the event has no dead letter. */
     private static int replayCount(UUID event) {
-        return pipeline.deadLetters().find(Topics.EVENTS, event.toString()).map(DeadLetter::replayCount).orElse(0);
+        return pipeline.deadLetters()
+                .find(Topics.EVENTS, event.toString())
+                .map(DeadLetter::replayCount)
+                .orElse(0);
     }
 
     private static Replay.@Nullable Outcome replayEvent(UUID event) {

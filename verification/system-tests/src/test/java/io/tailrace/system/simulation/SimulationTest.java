@@ -1,14 +1,13 @@
 package io.tailrace.system.simulation;
 
-import io.tailrace.testkit.TestSeed;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSeed;
 import io.tailrace.testkit.TestSize;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
