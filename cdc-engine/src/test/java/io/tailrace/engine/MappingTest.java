@@ -2,6 +2,7 @@ package io.tailrace.engine;
 
 import static io.tailrace.engine.EngineFixture.header;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -230,11 +231,13 @@ class MappingTest {
             assertThat(TopicReader.text(fixture.awaitRecord(fixture.topics.rawEvents(), after)
                             .value()))
                     .isEqualTo("2");
-            assertThat(fixture.registry
-                            .get("tailrace.engine.payloads.omitted")
-                            .counter()
-                            .count())
-                    .isEqualTo(omitted.size() + 1);
+            // The engine counts a batch after its commit.
+            await().atMost(EngineFixture.TIMEOUT)
+                    .untilAsserted(() -> assertThat(fixture.registry
+                                    .get("tailrace.engine.payloads.omitted")
+                                    .counter()
+                                    .count())
+                            .isEqualTo(omitted.size() + 1));
         }
     }
 

@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.TerminalWriter;
-import java.io.IOException;
+import io.tailrace.embedded.LocalPorts;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -50,7 +49,7 @@ class WatchTest {
                 namespace: shop
                 source: {host: 127.0.0.1, port: %d, database: shop, user: app}
                 kafka: {bootstrap-servers: "kafka:9092"}
-                """.formatted(closedPort()));
+                """.formatted(LocalPorts.findFree()));
         String[] arguments = {"-c", file.toString(), "commands", "count", "--watch"};
         PrintWriter closedAfterTwoRounds = new PrintWriter(screen) {
             @Override
@@ -78,11 +77,5 @@ class WatchTest {
         assertThat(CliRunner.tailrace("dlq", "replays", "--watch", "--stop", "x")
                         .exitCode())
                 .isEqualTo(ExitCodes.USAGE);
-    }
-
-    private static int closedPort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.testkit.BrokerProcess;
 import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.TestSeed;
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
 import java.nio.file.Path;
@@ -54,7 +55,7 @@ class ClusterCrashTest {
     @Timeout(1_800)
     @Tag("long")
     void noEventIsLostOrDuplicatedWhenBrokerAndRouterAreKilled() {
-        long seed = System.nanoTime();
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         List<CommitHistory.Row> rows = new ArrayList<>();
         ChildJvm router = null;

@@ -7,6 +7,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.testkit.BrokerProcess;
 import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.TestSeed;
 import io.tailrace.testkit.TopicReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +51,7 @@ class MillionWaitingRowsTest {
     private static final Pattern USED_HEAP =
             Pattern.compile("(?:def new|tenured) generation.*?used (\\d+)K", Pattern.DOTALL);
 
-    private final long seed = System.nanoTime();
+    private final long seed = TestSeed.get();
     private final Random random = new Random(seed);
 
     @TempDir

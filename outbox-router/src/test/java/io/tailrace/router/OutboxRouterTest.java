@@ -11,6 +11,7 @@ import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.MutableClock;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSeed;
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
 import java.nio.file.Path;
@@ -110,7 +111,7 @@ class OutboxRouterTest {
     @Tag("long")
     void repeatedKillsCauseNoLossDuplicatesOrReordering(Stack stack) {
         String ns = stack.namespace();
-        long seed = System.nanoTime();
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         List<CommitHistory.Row> rows = new ArrayList<>();
         int written = 0;

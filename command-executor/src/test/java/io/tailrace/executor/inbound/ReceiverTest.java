@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSeed;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
@@ -268,7 +269,7 @@ class ReceiverTest {
     @Test
     @Tag("ci")
     void randomRepeatsSeeksAndLostSessionsChangeNothing(Stack stack) throws Exception {
-        long seed = Long.getLong("tailrace.seed", new Random().nextLong());
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);

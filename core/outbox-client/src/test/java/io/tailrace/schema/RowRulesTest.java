@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TestSeed;
 import java.io.IOException;
 import java.io.StringReader;
 import java.sql.Connection;
@@ -31,7 +32,7 @@ import org.postgresql.util.ServerErrorMessage;
 @RealParts
 class RowRulesTest {
 
-    private static final long SEED = Long.getLong("seed", 42);
+    private static final long SEED = TestSeed.get();
     private static final int RANDOM_ROWS = 300;
     private static final String ID = "00000000-0000-0000-0000-000000000001";
 

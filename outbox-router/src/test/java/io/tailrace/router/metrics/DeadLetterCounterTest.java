@@ -11,6 +11,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.testkit.TestSeed;
 import java.time.Clock;
 import java.util.Collections;
 import java.util.List;
@@ -26,7 +27,7 @@ class DeadLetterCounterTest {
     @Test
     void gaugesEqualTheListAfterEveryRecord() {
         for (String channel : List.of(Topics.EVENTS, Topics.COMMANDS)) {
-            long seed = System.nanoTime();
+            long seed = TestSeed.get();
             Random random = new Random(seed);
             SimpleMeterRegistry registry = new SimpleMeterRegistry();
             DeadLetterMetrics gauges = new DeadLetterMetrics(registry, Clock.systemUTC(), channel);

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.testkit.MutableClock;
+import io.tailrace.testkit.TestSeed;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ class DeadLetterHashTableTest {
 
     @Test
     void behavesLikeHashMap() {
-        long seed = System.nanoTime();
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         DeadLetterHashTable table = new DeadLetterHashTable();
         Map<Long, Long> map = new HashMap<>();

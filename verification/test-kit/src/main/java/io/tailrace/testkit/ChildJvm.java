@@ -3,6 +3,7 @@ package io.tailrace.testkit;
 import io.tailrace.embedded.harness.JavaProcess;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -71,6 +72,14 @@ public final class ChildJvm extends JavaProcess {
             command.addAll(arguments);
             return new ChildJvm(mainClass, classPath, command);
         }
+    }
+
+    /** Afterwards, {@link #output} no longer changes. */
+    @Override
+    public int awaitExit(Duration timeout) {
+        int exitCode = super.awaitExit(timeout);
+        awaitEndOfOutput();
+        return exitCode;
     }
 
     @Override
