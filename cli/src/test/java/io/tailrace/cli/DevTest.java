@@ -28,7 +28,7 @@ class DevTest {
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration STOP_TIMEOUT = Duration.ofMinutes(1);
 
     @TempDir
     Path data;

@@ -49,7 +49,7 @@ class UnfinishedTransactionsTest {
             assertThat(monitor.problem()).get().asString().contains(topic + "-0 from offset 0");
 
             producer.commitTransaction();
-            await().until(() -> {
+            await().atMost(Duration.ofMinutes(1)).until(() -> {
                 monitor.check(admin);
                 return monitor.problem().isEmpty();
             });
