@@ -128,8 +128,8 @@ class DevTest {
     }
 
     private void insert(String name, String payload) throws SQLException {
-        execute("INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('" + name + "', 'k', '"
-                + payload + "')");
+        execute("INSERT INTO tailrace.outbox (event_name, ordering_key, payload, tenant_id) VALUES ('" + name
+                + "', 'k', '" + payload + "', 'acme')");
     }
 
     private void execute(String sql) throws SQLException {

@@ -3,14 +3,20 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.cli.CliRunner.CliResult;
+import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.testkit.ReleasedSurface;
+import io.tailrace.testkit.TcpProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 
 /** Runs the verbs against {@code tailrace dev}, and compares their JSON with the released fields. Not thread-safe. */
 final class ReleasedJson {
@@ -19,8 +25,8 @@ final class ReleasedJson {
 
     /** Gives the verbs a scheduled command, a key that waits for a missing handler, a secret and a schedule. */
     static final String ROWS = """
-            INSERT INTO tailrace.internal_command (id, command_name, run_at) VALUES ('%s', 'later', now() + interval '1 day');
-            INSERT INTO tailrace.internal_command (command_name, ordering_key, payload) VALUES ('unhandled', 'k', '{"password": "x"}');
+            INSERT INTO tailrace.internal_command (id, command_name, tenant_id, run_at) VALUES ('%s', 'later', 'acme', now() + interval '1 day');
+            INSERT INTO tailrace.internal_command (command_name, ordering_key, tenant_id, payload) VALUES ('unhandled', 'k', 'acme', '{"password": "x"}');
             SELECT tailrace.declare_schedule('report', 'unhandled', '@yearly')""".formatted(COMMAND);
 
     private final ReleasedSurface released = ReleasedSurface.of("json");
@@ -32,6 +38,7 @@ final class ReleasedJson {
     }
 
     void assertCompatible(String deadLetterId) throws IOException {
+        addInboundVerbs();
         once("commands pause", "later");
         poll("keys");
         once("schedules run-now", "report");
@@ -68,6 +75,7 @@ final class ReleasedJson {
         }
         addCommandActions();
         addSubscriptionVerbs();
+        addContractVerbs();
         Path invalid = Files.writeString(config.resolveSibling("wrong.yml"), "namespace: 1\n");
         add(invalid, "config check");
         Path foreign = Files.writeString(
@@ -89,14 +97,45 @@ final class ReleasedJson {
     }
 
     private void addSubscriptionVerbs() throws IOException {
-        Path subscribed = Files.writeString(
-                config.resolveSibling("subscribed.yml"),
-                Files.readString(config) + "\nsubscriptions: {billing: {events: ['sales.*']}}\n");
+        Path subscribed = configWith("subscribed.yml", "subscriptions: {billing: {events: ['sales.*']}}");
         add(subscribed, "subscriptions pause", "billing");
         add(subscribed, "subscriptions paused");
         add(subscribed, "subscriptions resume", "billing");
         add(subscribed, "subscriptions rerun", "--dry-run", "--since", "1h", "billing");
+        add(subscribed, "erase", "--dry-run", "--tenant", "acme");
         once("subscriptions forget", "--dry-run", "billing");
+    }
+
+    /** Comes first, because polling {@code status} waits for the fields of an inbound too. */
+    private void addInboundVerbs() throws IOException {
+        Path receiving = configWith("receiving.yml", "inbound: {shop: {topics: [shop.events.sales]}}");
+        try (Admin admin = KafkaClients.admin(ConfigFile.read(config).kafka())) {
+            AdminCalls.await(admin.createTopics(List.of(new NewTopic("shop.events.sales", 1, (short) 1)))
+                    .all());
+        }
+        // Only the second seek has a position to start from.
+        add(receiving, "subscriptions seek", "shop", "--to", "earliest");
+        add(receiving, "subscriptions seek", "shop", "--to", "latest");
+        add(receiving, "status");
+    }
+
+    private void addContractVerbs() throws IOException {
+        Path contracts = Files.createDirectory(config.resolveSibling("drafts"));
+        Files.writeString(contracts.resolve("sales.order-placed.v1.schema.json"), "{\"required\": [\"total\"]}");
+        poll("contracts check", "--since", "1h", contracts.toString());
+        // A registry is slow to start, and a failure has the same fields. The proxy forwards nothing.
+        try (TcpProxy registry =
+                TcpProxy.to("127.0.0.1", ConfigFile.read(config).source().port())) {
+            registry.refuse();
+            String section =
+                    "contracts: {directory: '%s', registry: {url: 'http://127.0.0.1:%d', topics: [dev.events.sales]}}"
+                            .formatted(contracts, registry.port());
+            add(configWith("encoded.yml", section), "contracts publish");
+        }
+    }
+
+    private Path configWith(String fileName, String section) throws IOException {
+        return Files.writeString(config.resolveSibling(fileName), Files.readString(config) + "\n" + section + "\n");
     }
 
     /** Repeats a verb until it has printed its released fields, because some appear only once the parts have the rows. */

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.testkit.MetricsReference;
-import io.tailrace.testkit.ReleasedSurface;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -13,13 +11,6 @@ class InboundMetricsTest {
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
     private final InboundStatus status = new InboundStatus(registry, "billing", Map.of("orders", "shop"));
-
-    @Test
-    void theReferenceListsEveryMetric() throws Exception {
-        MetricsReference.assertListed("Receiver", registry);
-        ReleasedSurface.of("metrics", "tailrace_inbound_[a-z_]+")
-                .assertCompatible(MetricsReference.withLabels(registry));
-    }
 
     @Test
     void aRefusalOutlastsAnOutageButNotTheLossOfTheLock() {

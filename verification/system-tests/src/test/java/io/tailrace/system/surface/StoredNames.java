@@ -1,9 +1,13 @@
 package io.tailrace.system.surface;
 
+import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.operations.RowState;
+import io.tailrace.operations.inbound.InboundTopic;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -14,8 +18,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Lists the names of headers, dead-letter reasons, topics, groups and slots, for the compatibility check. Stored
- * records and ACLs depend on them.
+ * Lists the names of headers, dead-letter reasons, states, topics, groups and slots, for the compatibility check.
+ * Stored records, scripts and ACLs depend on them.
  */
 final class StoredNames {
 
@@ -31,6 +35,15 @@ final class StoredNames {
         }
         for (Reason reason : Reason.values()) {
             lines.add("reason of a dead letter: " + reason.text());
+        }
+        lines.add("entry of the headers column: " + Received.HEADER);
+        lines.add("entry of the headers column: " + UserRoles.HEADER);
+        lines.add("event name: " + Received.UNREADABLE_NAME);
+        for (RowState state : RowState.values()) {
+            lines.add("state of a row: " + state.text());
+        }
+        for (InboundTopic.Condition condition : InboundTopic.Condition.values()) {
+            lines.add("state of a received topic: " + condition.state());
         }
         Namespace app = new Namespace("app");
         // Each value serves as both channel name and source name.
