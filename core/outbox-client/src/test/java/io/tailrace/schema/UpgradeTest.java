@@ -31,11 +31,13 @@ class UpgradeTest {
 
     static final int SECOND_RELEASE = 13;
 
-    private static final int LATEST_RELEASE = 17;
+    private static final int THIRD_RELEASE = 17;
+
+    private static final int LATEST_RELEASE = 21;
 
     /** The releases by their last schema version. */
     private static final Map<Integer, String> RELEASES =
-            Map.of(FIRST_RELEASE, "0.1.0", SECOND_RELEASE, "0.2.0", LATEST_RELEASE, "0.3.0");
+            Map.of(FIRST_RELEASE, "0.1.0", SECOND_RELEASE, "0.2.0", THIRD_RELEASE, "0.3.0", LATEST_RELEASE, "0.4.0");
 
     /** System property with the version of the release to record. */
     private static final String RECORD_PROPERTY = "schema.record";
@@ -52,7 +54,10 @@ class UpgradeTest {
         "ALL, 13, true",
         "INBOX, 17, false",
         "ALL, 17, false",
-        "ALL, 17, true"
+        "ALL, 17, true",
+        "INBOX, 21, false",
+        "ALL, 21, false",
+        "ALL, 21, true"
     })
     void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
         Ownership ownership = SchemaTestDatabase.ownership(stack);
