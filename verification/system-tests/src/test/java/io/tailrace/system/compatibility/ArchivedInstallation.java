@@ -34,8 +34,8 @@ import java.util.zip.ZipOutputStream;
 
 /**
  * A test installation whose stored state can be saved to an archive and restored. The archive holds the broker's data
- * directory, the router's state directory, the schema script of the recording release and the rows as JSON. Not
- * thread-safe.
+ * directory, the router's state directory, the contracts, the schema script of the recording release and the rows as
+ * JSON. Not thread-safe.
  */
 final class ArchivedInstallation implements AutoCloseable {
 
@@ -61,6 +61,8 @@ final class ArchivedInstallation implements AutoCloseable {
             "tailrace.limit_spent",
             "tailrace.limit_backlog",
             "tailrace.limit_woken",
+            "tailrace.deleted_command",
+            "tailrace.cancel_request",
             "tailrace.inbound_position");
 
     private final Stack stack;

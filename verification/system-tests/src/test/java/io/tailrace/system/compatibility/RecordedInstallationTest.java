@@ -87,10 +87,7 @@ class RecordedInstallationTest {
         }
     }
 
-    /**
-     * Like {@link #everyRowArrivesOnce}, for the releases since 0.3.0. A release needs a case without migration once
-     * its schema differs from this build's.
-     */
+    /** Like {@link #everyRowArrivesOnce}, with the features of 0.3.0. */
     @ParameterizedTest
     @CsvSource({"installation-0.3.0.zip.gz, true", "installation-0.3.0.zip.gz, false"})
     void rowsSchedulesLimitsAndHistoryContinue(String recorded, boolean migrated, Stack stack) throws Exception {
@@ -106,18 +103,7 @@ class RecordedInstallationTest {
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING, RecordedFeatures.LIMITED)) {
                 executor.start();
-                insertNewRows(app);
-                features.awaitNewOccurrence(RecordedFeatures.ACTIVE_SCHEDULE);
-                assertThat(features.scheduleDefinitions()).isEqualTo(schedules);
-                assertThat(pipeline.run("commands paused -o json")).contains(PAUSED, "stocktaking");
-                assertThat(app.effectsOf(PAUSED)).isEmpty();
-                features.assertRowsWaitForLimit();
-
-                features.setAgeOfSpentPermits(Duration.ofDays(2));
-                unblockAllRows(app, pipeline);
-                features.resumePausedSchedule();
-                features.pauseSchedules();
-                awaitAllDone(app);
+                finishRowsAndSchedules(app, pipeline, features, schedules);
             }
             assertResults(app, installation, pipeline);
             features.awaitInHistory(PAUSED);
@@ -128,6 +114,61 @@ class RecordedInstallationTest {
                         .contains("db migrate");
             }
         }
+    }
+
+    /**
+     * Like {@link #rowsSchedulesLimitsAndHistoryContinue}, with the features of 0.4.0. A release needs a case without
+     * migration once its schema differs from this build's.
+     */
+    @Test
+    void contractsReceivedEventsQueuedCommandsAndErasureContinue(Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore("installation-0.4.0.zip.gz", stack);
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
+            TestApplication app = TestApplication.attach(stack);
+            RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
+            RecordedInbound inbound = new RecordedInbound(app, pipeline.configure(RecordedInbound::settings));
+            RecordedErasure erasure = new RecordedErasure(app, pipeline.configure(RecordedErasure::settings));
+            RecordedDeduplication deduplication = new RecordedDeduplication(app);
+            RecordedContracts contracts = new RecordedContracts(pipeline, directory);
+            contracts.allowFractions();
+            inbound.constrainOutbox();
+            erasure.makeDeletionsRecent();
+            features.setAgeOfSpentPermits(Duration.ZERO);
+            String schedules = features.scheduleDefinitions();
+            features.assertRecordedHistory();
+            deduplication.assertRepeatsFindRecordedCommands();
+            pipeline.configure(contracts::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING, RecordedFeatures.LIMITED)) {
+                executor.start();
+                contracts.assertViolationsCanBeReadAndReplayed();
+                contracts.assertNewEventsAreChecked();
+                erasure.assertKeysContinueWithoutErasedRows();
+                inbound.assertReadingContinuesAtStoredPositions();
+                inbound.assertRepeatsMatchStoredIds();
+                deduplication.assertEachRunsOnce();
+                erasure.assertNothingCameBack();
+                finishRowsAndSchedules(app, pipeline, features, schedules);
+            }
+            assertResults(app, installation, pipeline);
+            features.awaitInHistory(PAUSED);
+        }
+    }
+
+    /** @param schedules their definitions before the executor started */
+    private static void finishRowsAndSchedules(
+            TestApplication app, TestPipeline pipeline, RecordedFeatures features, String schedules) throws Exception {
+        insertNewRows(app);
+        features.awaitNewOccurrence(RecordedFeatures.ACTIVE_SCHEDULE);
+        assertThat(features.scheduleDefinitions()).isEqualTo(schedules);
+        assertThat(pipeline.run("commands paused -o json")).contains(PAUSED, "stocktaking");
+        assertThat(app.effectsOf(PAUSED)).isEmpty();
+        features.assertRowsWaitForLimit();
+
+        features.setAgeOfSpentPermits(Duration.ofDays(2));
+        unblockAllRows(app, pipeline);
+        features.resumePausedSchedule();
+        features.pauseSchedules();
+        awaitAllDone(app);
     }
 
     private ArchivedInstallation restore(String recorded, Stack stack) throws Exception {
@@ -237,11 +278,13 @@ class RecordedInstallationTest {
                 .split(" ", -1)) {
             assertThat(app.effectsOf(key)).as(key).isSorted();
         }
+        // Erased events have left the outbox but not the destination, and received events are never published.
         assertThat(TopicReader.on(bootstrapServers).read(destination))
+                .filteredOn(record -> !RecordedErasure.EVENT.equals(TopicReader.header(record, "ce_type")))
                 .extracting(record -> TopicReader.header(record, "ce_id"))
                 .doesNotHaveDuplicates()
-                .hasSize((int) app.queryLong(
-                        "SELECT count(*) FROM " + TestApplication.EVENTS + " WHERE event_name = 'shop.order'"));
+                .hasSize((int) app.queryLong("SELECT count(*) FROM " + TestApplication.EVENTS
+                        + " WHERE event_name = 'shop.order' AND NOT " + RecordedInbound.IS_RECEIVED));
     }
 
     /** Records the archive for the current build. */
@@ -251,14 +294,30 @@ class RecordedInstallationTest {
         TestApplication app = TestApplication.create(stack);
         try (ArchivedInstallation installation = ArchivedInstallation.create(stack, directory.resolve("data"));
                 TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
-            pipeline.configure(RecordedFeatures::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
+            RecordedInbound inbound = new RecordedInbound(app, pipeline.configure(RecordedInbound::settings));
+            RecordedErasure erasure = new RecordedErasure(app, pipeline.configure(RecordedErasure::settings));
+            RecordedContracts contracts = new RecordedContracts(pipeline, directory.resolve("data"));
+            contracts.writeFiles();
+            inbound.constrainOutbox();
+            pipeline.configure(contracts::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            inbound.createTopics();
             try (CommandExecutor executor = executor(pipeline, PAUSED, RecordedFeatures.LIMITED)) {
                 new PauseAdmin(pipeline.config().source()).pause(PAUSED, "tester", "stocktaking");
                 executor.start();
                 createRowsInEveryState(app);
-                new RecordedFeatures(app, pipeline).create();
+                contracts.create();
+                inbound.create();
+                erasure.eraseDeadRows();
+                new RecordedDeduplication(app).create();
+                features.create();
             }
             killExecutorDuringRun(stack, app, pipeline, BillingHandler.writeServiceFile(directory.resolve("classes")));
+            inbound.sendUnreadRecord();
+            erasure.insertUnreadRows();
+            awaitRecords(installation, "commands", RecordedErasure.UNREAD);
+            awaitRecords(installation, "events.shop", RecordedErasure.UNREAD);
+            erasure.eraseUnreadRows();
             // A due command that no executor has read.
             app.insertCommand("due", "{\"n\":1}");
             awaitRecords(installation, "commands", "due");
