@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
  * holds one topic, and is stopped while a transaction ends.
  */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class DroppedMarkerTest {
 
     private static final String INSERT =
@@ -125,7 +125,6 @@ class DroppedMarkerTest {
 
     /** Clusters that were upgraded from Kafka 3 keep the older protocol until their features are raised. */
     @Test
-    @Tag("long")
     void rowsAreCapturedOnceUnderTheOlderTransactionProtocol(Stack stack) throws SQLException {
         setTransactionVersion(1, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
         try {
@@ -136,7 +135,6 @@ class DroppedMarkerTest {
     }
 
     @Test
-    @Tag("long")
     void rowsWhoseCommitMarkerWasDroppedAreNotAborted(Stack stack) throws SQLException {
         TailraceConfig config = prepare(stack);
         try (Outage outage = new Outage(stack, config, config.topicNames().rawEvents(), PublishStep.AFTER_COMMIT)) {
@@ -145,7 +143,6 @@ class DroppedMarkerTest {
     }
 
     @Test
-    @Tag("long")
     void engineWaitsWhileItsPositionHangsAndResumesAfterTheRepair(Stack stack) throws SQLException {
         TailraceConfig config = prepare(stack);
         TopicPartition positions = new TopicPartition(config.topicNames().positions(), 0);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a database transaction that the broker's quota does not let through within the producer's timeouts. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class EngineQuotaTest {
 
     private static final int ROWS = 400;

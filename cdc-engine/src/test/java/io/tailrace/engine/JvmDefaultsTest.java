@@ -32,7 +32,7 @@ class JvmDefaultsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void capturesWithUnusualZoneLocaleAndCharset(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (ChildJvm engine = ChildJvm.of(EngineProcess.class)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the engine does not load a backlog into the heap. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class MemoryTest {
 
     @Test

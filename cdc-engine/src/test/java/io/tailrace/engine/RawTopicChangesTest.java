@@ -139,7 +139,7 @@ class RawTopicChangesTest {
 
     /** No row is written, so only the check of the topic ids can notice the deletion. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void runningEngineRefusesDeletedRawTopic(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started();

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the engine tells a copy of the data directory, whose WAL has grown past the position, from a crash. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class RestoredSnapshotTest {
 
     private static final int ROWS = 20;

@@ -69,7 +69,7 @@ class RowShapeChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void rowsOfRenamedOrMovedTableArriveWhole(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute(
@@ -113,7 +113,7 @@ class RowShapeChangesTest {
 
     /** The slot holds an event of emit, so the engine itself has to get past the row. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void rowWithoutItsPayloadIsPassedOnlyAfterItWasNamed(Stack stack) throws Exception {
         TailraceConfig config = captureFirstRow(stack);
         String publish = "ALTER PUBLICATION %s SET TABLE %s"
@@ -145,7 +145,7 @@ class RowShapeChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void retypedColumnStopsEngineAndRecoveryUntilItIsRestored(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         TailraceConfig config = EngineFixture.config(stack);
@@ -176,7 +176,7 @@ class RowShapeChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void unloggedPartitionStopsTheEngineUntilItsRowsAreRecovered(Stack stack) throws Exception {
         TailraceConfig config = captureFirstRow(stack);
         try (Connection connection = stack.connect()) {

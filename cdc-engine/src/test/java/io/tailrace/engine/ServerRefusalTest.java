@@ -38,7 +38,7 @@ class ServerRefusalTest {
     Path directory;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void refusesRestoredReplacedOrMisconfiguredServer(Stack stack) throws Exception {
         Path data = directory.resolve("data");
         Path backup = directory.resolve("backup");
@@ -116,7 +116,7 @@ class ServerRefusalTest {
 
     /** The promoted server has the row of the position's transaction, and not its commit. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void refusesPromotedServerThatLostPublishedCommit(Stack stack) throws Exception {
         Path data = directory.resolve("data");
         try (EmbeddedPostgres server = startServer(data, "logical")) {

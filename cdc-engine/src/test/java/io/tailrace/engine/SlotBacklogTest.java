@@ -52,7 +52,7 @@ class SlotBacklogTest {
         }
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void refusesSizeLimitBelowAnUnreadEvent(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
@@ -66,7 +66,7 @@ class SlotBacklogTest {
         }
     }
 
-    @Tag("ci")
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void refusesSizeLimitThatMigrationLoweredBeforeFirstStart(boolean wasRaised, Stack stack) throws Exception {
@@ -109,7 +109,7 @@ class SlotBacklogTest {
         }
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void refusesRaisedPartitionCountThatNoRouterStored(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
@@ -130,7 +130,7 @@ class SlotBacklogTest {
         RefusalTest.assertRefused(stack, raised, "Set topics.partitions to 3");
     }
 
-    @Tag("ci")
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -164,7 +164,7 @@ class SlotBacklogTest {
         }
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void recoveryReportsWhatItCannotRuleOut(Stack stack) throws Exception {
         EngineFixture.migrate(stack);

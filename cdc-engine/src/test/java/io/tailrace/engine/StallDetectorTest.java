@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a stalled stream is restarted, a busy one is not, and failed heartbeat writes are reported. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class StallDetectorTest {
 
     /** A third of the default. Detection takes three timeouts. */
@@ -41,7 +41,6 @@ class StallDetectorTest {
     }
 
     /** The WAL reader thread also writes the heartbeats, and blocks until the server responds. */
-    @Tag("long")
     @Test
     void restartsStreamWhenHeartbeatQueryHangs(Stack stack) throws Exception {
         EngineFixture.migrate(stack);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that closing the engine is idempotent, and ends in every state and outage without halting the process. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class StopTest {
 
     /** Tells a stop from a wait for a server that never answers. */
@@ -88,7 +88,6 @@ class StopTest {
     }
 
     @Test
-    @Tag("long")
     void stopsWhileBrokerIsDown(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         EngineFixture inBatch = new EngineFixture(stack).started();
@@ -205,7 +204,6 @@ class StopTest {
     }
 
     @Test
-    @Tag("long")
     void staysFailedIfProcessOutlivesStuckDebezium(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         BlockingClock clock = new BlockingClock();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the server never takes the engine for a synchronous standby, and that capture goes on meanwhile. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class SynchronousStandbyTest {
 
     private static final String INSERT = "INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')";

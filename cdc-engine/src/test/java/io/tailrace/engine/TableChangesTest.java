@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that updates, deletes and DDL on the captured tables do not lose, duplicate or alter published rows. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class TableChangesTest {
 
     private static final int CLEANED_ROWS = 20_000;

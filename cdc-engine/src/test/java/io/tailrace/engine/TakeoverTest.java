@@ -15,11 +15,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that only one of several engines streams, and that a standby takes over within a time limit. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class TakeoverTest {
 
     @Test
-    @Tag("long")
     void oneOfTwoStandbysTakesOverAfterKill(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         String topic = stack.namespace() + ".raw.events";
@@ -61,7 +60,6 @@ class TakeoverTest {
     }
 
     @Test
-    @Tag("long")
     void standbyTakesOverFromPausedHolderWithoutDuplicates(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (ChildJvm holder = EngineProcess.start(stack)) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * so the tests force checkpoints.
  */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class WalRetentionTest {
 
     private static final long MIB = 1L << 20;

@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests an application whose configuration has neither its subscription nor any topic settings. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class DeclaredSubscriptionTest {
     private static final ConditionFactory WAIT =
             await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofMillis(500));

@@ -61,7 +61,7 @@ class DevTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void runsWithoutExecutorAndKeepsServersAfterPartFails() throws Exception {
         try (ChildJvm dev = ChildJvm.of(Tailrace.class)
                 .heap("768m")

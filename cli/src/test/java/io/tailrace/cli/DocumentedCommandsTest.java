@@ -104,7 +104,7 @@ class DocumentedCommandsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void everyCommandExampleSucceeds(Stack stack) throws Exception {
         run(stack, "db migrate");
         stack.execute("""

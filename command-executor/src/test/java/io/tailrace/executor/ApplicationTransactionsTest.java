@@ -116,7 +116,7 @@ class ApplicationTransactionsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void entitiesCommitWithTheInboxRowOfASubscription(Stack stack) throws Exception {
         try (SessionFactory sessions = sessionFactory();
                 ExecutorFixture fixture = ExecutorFixture.open(stack, PATIENT)) {

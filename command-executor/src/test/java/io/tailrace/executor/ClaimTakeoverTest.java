@@ -20,14 +20,13 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a row runs once when its worker is suspended, loses its connection or loses its partition. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class ClaimTakeoverTest {
 
     /** A claim expires at most 5 s after this. */
     private static final Duration HANDLER_TIMEOUT = Duration.ofMillis(500);
 
     @Test
-    @Tag("long")
     void keyOfSuspendedWorkerContinuesOnAnotherExecutor(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(HANDLER_TIMEOUT))) {
             UUID id = shop.sendDue("ship", "o-1");

@@ -36,11 +36,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a row that crashes the executor's process becomes a dead letter, while other rows lose no attempts. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class CrashSuspectsTest {
 
     @Test
-    @Tag("long")
     void crashingRowBecomesDeadLetterAndOthersCompleteOnce(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             Map<String, List<String>> expected = new HashMap<>();

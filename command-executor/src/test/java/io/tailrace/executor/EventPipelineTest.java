@@ -312,7 +312,7 @@ class EventPipelineTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void pausedSubscriptionStaysPausedAcrossRestartUntilResumed(Stack stack) throws Exception {
         try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             stack.execute("SELECT tailrace.pause_events('billing')", "SELECT tailrace.pause_commands('shop.other')");
@@ -341,7 +341,7 @@ class EventPipelineTest {
 
     /** Also checks that events remaining in a topic that is no longer routed are handled. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void changedRoutesAreFollowedWithoutARestart(Stack stack) throws Exception {
         try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             String orders = stack.createTopic("orders", 1);

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests that the executor recovers from database and broker outages without using attempts or duplicating effects. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class ExecutorOutageTest {
 
     private static final String COUNT_COMPLETED_WITHOUT_FAILURE =
@@ -204,7 +204,6 @@ class ExecutorOutageTest {
     }
 
     @Test
-    @Tag("long")
     void databaseRestartKeepsEffectsExactlyOnceAndInOrder(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CountDownLatch half = new CountDownLatch(60);

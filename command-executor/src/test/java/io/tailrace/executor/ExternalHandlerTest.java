@@ -165,7 +165,7 @@ class ExternalHandlerTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void handlerThatIgnoresTimeoutLosesLease(Stack stack) throws Exception {
         ExecutorConfig config =
                 ExecutorTestConfigs.withTimeout(Duration.ofMillis(200)).with(Duration.ofSeconds(2), Map.of());
@@ -255,7 +255,7 @@ class ExternalHandlerTest {
 
     /** The owner knows that the handler has not started, so it need not wait for the five-minute lease to expire. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void releasesLeaseWhenCommitResponseIsLost(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, lease(Duration.ofMinutes(5)));
                 TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
@@ -278,7 +278,7 @@ class ExternalHandlerTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void takeoverFromKilledWorkerUsesOneAttempt(Stack stack) throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         try (ExecutorFixture shop = ExecutorFixture.open(stack, lease(Duration.ofSeconds(3)));

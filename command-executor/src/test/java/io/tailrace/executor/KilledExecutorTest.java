@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that each command takes effect exactly once when executor JVMs are killed or suspended. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class KilledExecutorTest {
 
     /** Ignores the revision, which is raised for crash suspects. */
@@ -25,7 +25,6 @@ class KilledExecutorTest {
                     + " AND status = 'COMPLETED'";
 
     @Test
-    @Tag("long")
     void repeatedKillsKeepEffectsExactlyOnceAndInOrder(Stack stack) throws Exception {
         int commands = 400;
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
@@ -57,7 +56,6 @@ class KilledExecutorTest {
     }
 
     @Test
-    @Tag("long")
     void executorResumedAfterAllTimeoutsCommitsNothing(Stack stack) throws Exception {
         try (ExecutorFixture shop =
                 ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMillis(500)))) {

@@ -188,7 +188,7 @@ class LimitedRunsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void limitedNameRunsOnSlowDatabaseAndReadinessNamesTheCause(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("""

@@ -104,7 +104,7 @@ class PausedCommandNamesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void failedPauseWriteDoesNotAffectOtherNames(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("ALTER TABLE tailrace.pause ADD CHECK (name <> 'bill@acme')");

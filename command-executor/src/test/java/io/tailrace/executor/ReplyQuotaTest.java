@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @RealParts
-@Tag("ci")
+@Tag("long")
 class ReplyQuotaTest {
 
     private static final int COMMANDS = 100;

@@ -225,7 +225,7 @@ class ScrubberTest {
 
     /** A locked table costs each row its lock timeout, and a consumer that polls too late loses its partitions. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void lockedRowsAreRetriedInTurns(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
                 KafkaProducer<byte[], byte[]> router =

@@ -26,7 +26,7 @@ class SlowHandlersTest {
     private static final int OTHER_ROWS = 120;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void slowKeyDoesNotBlockOthersAndNextOwnerSkipsFinishedRows(Stack stack) throws Exception {
         try (ExecutorFixture shop =
                 ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofSeconds(100)))) {

@@ -109,7 +109,7 @@ class StoppedKeyTest {
 
     /** The table alone stops the key; the router has received no reply. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void keyStopsWhenExecutorIsKilledBetweenStampAndReply(Stack stack) throws Exception {
         ExecutorConfig all = ExecutorTestConfigs.executor(4).with(DeadLetterPolicy.of(OnDeadLetter.HALT_KEY));
         try (ExecutorFixture shop = ExecutorFixture.open(stack, all)) {

@@ -53,7 +53,7 @@ class UnconfirmedCommitTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void handledEventWaitsForTheStandbyAgain(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             String topic = stack.createTopic("events.shop", 1);

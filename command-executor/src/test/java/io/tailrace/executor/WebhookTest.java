@@ -59,7 +59,7 @@ class WebhookTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void longReceiverOutageUsesNoAttempts(Stack stack) throws Exception {
         // Five times as many error responses as allowed attempts.
         int refusals = 5 * ExecutorTestConfigs.FAST_RETRY.maxAttempts();

@@ -51,7 +51,7 @@ class ChannelTopicChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void recreatesRetryTopicOfSubscription(Stack stack) {
         try (RouterWithTopics shop = new RouterWithTopics(stack, state, true, "billing")) {
             // First an empty topic, then one that the tasks have read.
@@ -68,7 +68,7 @@ class ChannelTopicChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void onlyItsSubscriptionWaitsForTopicThatIsNotRecreated(Stack stack) {
         try (RouterWithTopics shop = new RouterWithTopics(stack, state, false, "billing", "shipping")) {
             shop.awaitBatch("billing.dlq", shop.replyDead("billing"));
@@ -98,7 +98,7 @@ class ChannelTopicChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void onlyNewSubscriptionWaitsForMissingRight(Stack stack) {
         try (RouterWithTopics shop = new RouterWithTopics(stack, state, true)) {
             String retry = shop.topic("billing.retry");
@@ -138,7 +138,7 @@ class ChannelTopicChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void recreatesTopicsOfCommandsAndReportsTheLossUntilItIsReconciled(Stack stack) {
         try (RouterWithTopics shop = new RouterWithTopics(stack, state, true)) {
             List<String> deleted = List.of("commands", "commands.redelivery", "commands.dlq");

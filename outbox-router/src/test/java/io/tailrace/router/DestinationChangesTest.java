@@ -66,7 +66,7 @@ class DestinationChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void onlyAuditedEventsWaitForTheAuditFeed(Stack stack) {
         try (RouterWithTopics shop = new RouterWithTopics(stack, state, false)) {
             shop.delete("audit-feed");
@@ -84,7 +84,7 @@ class DestinationChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void subscribedDestinationGrowsOnlyToMultiples(Stack stack) {
         Logger logger = (Logger) LoggerFactory.getLogger(DestinationRegistry.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();

@@ -264,7 +264,7 @@ class OutboxRouterTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void recoversFromLongBrokerOutageWithoutUsingAttempts(Stack stack) throws Exception {
         String ns = stack.namespace();
         OutboxRouter router = TestRouters.router(ns, stack.bootstrapServers(), state);

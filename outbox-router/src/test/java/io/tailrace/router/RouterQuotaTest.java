@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests backlogs that the broker's quotas do not let through within the router's timeouts. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class RouterQuotaTest {
 
     private static final int ROWS = 300;

@@ -28,7 +28,7 @@ class RouterRestartTest {
 
     /** A commit during a Kafka outage holds a stream thread like this, for longer than a stop waits. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void startWaitsForPredecessorThatOutlastsItsStop(Stack stack, @TempDir Path state) {
         String ns = stack.namespace();
         String destination = stack.createTopic("events.sales", 1);

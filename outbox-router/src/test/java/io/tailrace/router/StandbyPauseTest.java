@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the pause of routers that keep standby tasks for each other. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class StandbyPauseTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -33,7 +33,7 @@ class SubscriptionRolloutTest {
     private int written;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void routersWithDifferentSubscriptionsProcessAllReplies(Stack stack) {
         try (OutboxRouter without = router(stack, "one", List.of())) {
             without.start();

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests against a broker with client certificates, SCRAM, OAuth and a topic creation policy. */
-@Tag("ci")
+@Tag("long")
 @Tag("servers")
 public class SecuredKafkaTest {
 

@@ -59,7 +59,7 @@ class SeveralSourcesTest {
     Path directory;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void failedEngineDoesNotAffectOthersAndRecoversAfterRepair(Stack stack) throws Exception {
         String healthy = stack.database();
         String altered = stack.anotherDatabase("altered");

@@ -82,7 +82,7 @@ class ContractsVerbsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void publishRegistersInOrderAndOnlyOnce(Stack stack) throws Exception {
         RegistryServer registry = RegistryServer.shared();
         String topic = stack.namespace() + "-avro";

@@ -55,7 +55,7 @@ class DlqVerbsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void replayTakesAnIdAndCutsItsDryRun(Stack stack, @TempDir Path directory) throws Exception {
         String config = "--config=" + config(stack, directory);
         List.of("operations", "events.retry").forEach(topic -> stack.createTopic(topic, 1));

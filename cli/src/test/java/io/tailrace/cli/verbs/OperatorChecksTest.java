@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the verbs report pauses, missing grants and a taken port. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class OperatorChecksTest {
 
     @TempDir

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the restart that follows the crash of one backend, and leaves the postmaster running. */
 @Tag("servers")
-@Tag("ci")
+@Tag("long")
 class PermitsAfterCrashTest {
 
     private static final Duration TERM = Duration.ofSeconds(1);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ReceiverFaultsTest {
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void damagedRecordsAndRefusedRowsHoldOnlyTheirPartitions(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 4);
@@ -75,7 +75,7 @@ class ReceiverFaultsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void aPartitionWithoutALeaderWaitsAlone(Stack stack) throws Exception {
         try (EmbeddedBroker first = EmbeddedBroker.builder().start();
                 Admin admin = Admin.create(Map.of("bootstrap.servers", first.bootstrapServers()))) {

@@ -86,7 +86,7 @@ class ReceiverTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void aPollThatDecodesToManyMegabytesIsStoredInSeveralBatches(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
@@ -163,7 +163,7 @@ class ReceiverTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void waitsForTableTopicSubscriptionAndRouters(Stack stack) throws Exception {
         Map<String, ?> late =
                 Map.of("subscriptions", Map.of("crm", Map.of("events", List.of("sales.*"), "from", "latest")));
@@ -206,7 +206,7 @@ class ReceiverTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void anOutageOfTheRegistryOrAMissingRightStopsOnlyWhatNeedsThem(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders", "private");
                 Admin admin = stack.admin()) {
@@ -243,7 +243,7 @@ class ReceiverTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void leavesABacklogInKafkaWhileTheSlotLags(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
@@ -294,7 +294,7 @@ class ReceiverTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void refusesExpiredAndRecreatedTopicsUntilASeek(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "expiring", "recreated", "sound");
                 Admin admin = stack.admin()) {
@@ -329,7 +329,7 @@ class ReceiverTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void anAddedPartitionWaitsForTheOlderOnesAlsoAfterARestart(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders");
                 Admin admin = stack.admin()) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a migration's lock timeout names the blocking session, for each kind of lock. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class MigrationWaitsTest {
 
     @ParameterizedTest

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("servers")
-@Tag("ci")
+@Tag("long")
 class KilledJvmTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

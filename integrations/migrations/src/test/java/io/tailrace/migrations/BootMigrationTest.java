@@ -32,7 +32,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** The order of the migration among the beans of an application that only publishes. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class BootMigrationTest {
     @EnableAutoConfiguration
     static class OwnFlyway {

@@ -56,7 +56,7 @@ class MigrationToolsTest {
         assertCurrent(stack);
     }
 
-    @Tag("ci")
+    @Tag("long")
     @ParameterizedTest
     @CsvSource({"FLYWAY, 11", "FLYWAY, 13", "LIQUIBASE, 11", "LIQUIBASE, 13", "BOOT_FLYWAY, 11", "BOOT_LIQUIBASE, 13"})
     void upgradeKeepsRowsAndNeedsNoReplication(Way way, int version, Stack stack) throws Exception {
@@ -82,7 +82,7 @@ class MigrationToolsTest {
     }
 
     /** An open transaction holds the first instance at the slot until the second has arrived. */
-    @Tag("ci")
+    @Tag("long")
     @ParameterizedTest
     @EnumSource(names = {"FLYWAY", "LIQUIBASE", "BOOT_FLYWAY"})
     void twoInstancesMigrateAtOnce(Way way, Stack stack) throws Exception {
@@ -112,7 +112,7 @@ class MigrationToolsTest {
         assertCurrent(stack);
     }
 
-    @Tag("ci")
+    @Tag("long")
     @ParameterizedTest
     @EnumSource
     void roleWithoutReplicationInstallsNothing(Way way, Stack stack) throws Exception {
@@ -125,7 +125,7 @@ class MigrationToolsTest {
                 .containsExactly("");
     }
 
-    @Tag("ci")
+    @Tag("long")
     @ParameterizedTest
     @EnumSource
     void sharesTheApplicationsSchema(Way way, Stack stack) throws Exception {
@@ -135,7 +135,7 @@ class MigrationToolsTest {
         assertThat(shop.captured()).containsExactly("shop.migrated");
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void leavesNoTransactionThatBlocksAConcurrentIndex(Stack stack) throws Exception {
         assertThat(new Shop(stack)
@@ -148,7 +148,7 @@ class MigrationToolsTest {
                 .isEqualTo(2);
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void liquibaseRunsAgainForOtherSettingsAndRollsNothingBack(Stack stack) throws Exception {
         Shop shop = new Shop(stack);

@@ -92,7 +92,7 @@ class EmbeddingTest {
 
     /** An application has its own log configuration, so nothing filters what the libraries say about their settings. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void librariesDoNotWarnAboutTheirSettings(Stack stack, @TempDir Path state) throws Exception {
         List<Logger> loggers =
                 List.of((Logger) LoggerFactory.getLogger("org.apache.kafka.streams.StreamsConfig"), (Logger)
@@ -129,7 +129,7 @@ class EmbeddingTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void postsAnotherServicesEventsToAWebhookWithoutAnyHandler(Stack stack, @TempDir Path state) throws Exception {
         List<String> posted = new CopyOnWriteArrayList<>();
         HttpServer crm = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -206,7 +206,7 @@ class EmbeddingTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void anExecutorAloneSaysHowToStartTheOtherParts(Stack stack, @TempDir Path state) {
         try (Tailrace tailrace =
                 Tailrace.builder(properties(stack, state)).migrate().start()) {
@@ -256,7 +256,7 @@ class EmbeddingTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void stuckEngineFailsWithoutHaltingTheJvm(Stack stack, @TempDir Path state) throws Exception {
         var blocked = new CompletableFuture<Boolean>();
         var released = new CompletableFuture<Boolean>();

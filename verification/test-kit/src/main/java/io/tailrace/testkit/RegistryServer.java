@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  *
  * <p>It starts slowly, and Maven downloads 100 MB for its first start, so a test that uses it has the tags {@code
- * servers} and {@code ci}. Tests share its subjects and ids, so each names subjects of its own. It checks no
+ * servers} and {@code long}. Tests share its subjects and ids, so each names subjects of its own. It checks no
  * compatibility until a test {@linkplain #requireCompatibility asks for that}.
  */
 public final class RegistryServer {

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the client against a real registry. */
 @Tag("servers")
-@Tag("ci")
+@Tag("long")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RealRegistryTest {
 

@@ -150,7 +150,7 @@ class ByteProducerTest {
 
     /** A broker that joins closes no connection, just like one that is fenced while it is frozen. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void idleProducerFollowsTheBrokersAndCreatesNoDeletedTopic() throws Exception {
         try (EmbeddedBroker first = EmbeddedBroker.builder()
                         .setting("auto.create.topics.enable", "true")

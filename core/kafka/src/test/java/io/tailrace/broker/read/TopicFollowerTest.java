@@ -33,7 +33,7 @@ class TopicFollowerTest {
     private Instant now = Instant.EPOCH;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void readsEachRecordOnceUnlessEarlierReadsMayBeOutdated(Stack stack) throws Exception {
         String topic = stack.createTopic("letters", 1);
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());

@@ -41,7 +41,7 @@ class TopicDefaultsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void clusterWithAStoppedBrokerKeepsTheDefaults(Stack stack) {
         try (EmbeddedBroker first = EmbeddedBroker.builder().start();
                 EmbeddedBroker second = EmbeddedBroker.builder().joining(first).start()) {
@@ -57,7 +57,7 @@ class TopicDefaultsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void fitsOneBrokerWithASeparateControllerUnlessItAwaitsOthers(Stack stack) {
         for (int copies : List.of(1, 3)) {
             try (EmbeddedBroker controller = EmbeddedBroker.builder()

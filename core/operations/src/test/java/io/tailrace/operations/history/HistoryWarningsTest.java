@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /** Follows the warnings of a part that cannot record, as the operator of an upgraded installation would. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class HistoryWarningsTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that upkeep waits for an engine that advances its slot only between two runs. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class EngineProgressTest {
 
     @Test

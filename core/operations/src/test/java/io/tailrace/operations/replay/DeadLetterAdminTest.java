@@ -297,7 +297,7 @@ class DeadLetterAdminTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void replayRepeatedAfterKillDeliversEachRowOnce() {
         dlq.addEvents(1000, 10);
         try (ChildJvm operator = ChildJvm.of(ReplayProcess.class)
@@ -313,7 +313,7 @@ class DeadLetterAdminTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void secondOperatorFencesFirstWithoutDuplicates() {
         dlq.addEvents(1000, 10);
         CompletableFuture<ActionReport> first = CompletableFuture.supplyAsync(

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @RealParts
-@Tag("ci")
+@Tag("long")
 class ReplayQuotaTest {
 
     private static final int LETTERS = 60;

@@ -226,7 +226,7 @@ class RowSearchTest {
                 "DROP INDEX tailrace.tailrace_command_id",
                 "UPDATE tailrace.internal_command SET id = gen_random_uuid() WHERE attempts % 100 = 0"
             })
-    @Tag("ci")
+    @Tag("long")
     void listsEachRowOfTheWindowOnce(String change) throws SQLException {
         stack.execute("""
                 INSERT INTO tailrace.internal_command (id, command_name, attempts, created_at, payload)
@@ -257,7 +257,7 @@ class RowSearchTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void readsEachPartitionOfAnOutboxWithAnyDates() throws SQLException {
         stack.execute(
                 "ALTER TABLE tailrace.outbox RENAME TO plain",

@@ -78,7 +78,7 @@ class RetentionWithoutExpiryTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void keepsDeadInboxRowWhoseLetterWasDeletedWithItsTopic(Stack stack) throws Exception {
         TableFixture tables = TableFixture.on(stack);
         TailraceConfig config = tables.config

@@ -35,7 +35,7 @@ class UpkeepFailureTest {
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void failingChannelDoesNotStopLaterChannels(Stack stack) throws Exception {
         TailraceConfig config = setUpOverdueEvent(stack);
@@ -48,7 +48,7 @@ class UpkeepFailureTest {
         assertThat(registry.get("tailrace.upkeep.woken.rows").counter().count()).isPositive();
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void retentionContinuesAfterUnreadableDeadLetterTopic(Stack stack) throws Exception {
         TableFixture tables = TableFixture.on(stack);

@@ -18,7 +18,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Starts an executor on an empty database. The module {@code migrations} tests the tools themselves. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class MigratedStartTest {
     @Test
     void migratesNothingIfThePoolIsNotTheSources(Stack stack) {

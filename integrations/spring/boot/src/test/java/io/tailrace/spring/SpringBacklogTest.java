@@ -45,7 +45,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * A busy machine may split any group, so a scenario repeats until its rows have shared, and checks every round.
  */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class SpringBacklogTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

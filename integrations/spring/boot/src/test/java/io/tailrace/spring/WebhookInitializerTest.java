@@ -32,7 +32,7 @@ class WebhookInitializerTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void allowsTheHostHeaderBeforeAnyBeanExists() {
         try (ChildJvm child = ChildJvm.of(Application.class)
                 .arguments("--tailrace.executor.webhooks[a.b].url=https://hooks.invalid")

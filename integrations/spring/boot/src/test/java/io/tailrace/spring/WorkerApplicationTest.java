@@ -109,7 +109,7 @@ class WorkerApplicationTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void allPartsServeARunnerThatWaitsForAHandler(Stack stack, @TempDir Path state) throws Exception {
         TailraceTemplateTest.migrate(stack);
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('sales.order-placed')");
@@ -131,7 +131,7 @@ class WorkerApplicationTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void shutdownLetsASlowHandlerCommitWhileTheWebServerDrains(Stack stack, @TempDir Path state) throws Exception {
         TailraceTemplateTest.migrate(stack);
         stack.execute("INSERT INTO tailrace.internal_command (command_name) VALUES ('slow')");

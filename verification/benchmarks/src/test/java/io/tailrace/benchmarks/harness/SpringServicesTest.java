@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The two Spring services share a class path, which has other versions of Spring than the starter is built with. */
-@Tag("ci")
+@Tag("long")
 @Tag("servers")
 class SpringServicesTest {
 

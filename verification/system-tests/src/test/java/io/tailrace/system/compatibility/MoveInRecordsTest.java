@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs Kafka Connect with Debezium's EventRouter beside Tailrace on the same rows, and compares their records. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class MoveInRecordsTest {
 
     private static final String STANDARD =

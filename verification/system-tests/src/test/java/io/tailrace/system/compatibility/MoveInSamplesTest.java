@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the samples of the pages on moving in from Debezium. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class MoveInSamplesTest {
 
     @Test

@@ -52,7 +52,7 @@ class MoveInTest {
     Path directory;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void interruptedMoveUnderLoadKeepsEachRowOnceAndInOrder(Stack stack) throws Exception {
         DebeziumWorker debezium = new DebeziumWorker(stack, directory);
         debezium.add("events", COLUMNS, """

@@ -35,7 +35,7 @@ class MovedTableCheckTest {
     Path directory;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesEachChangeUntilTableIsAttached(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings);
                 Connection connection = stack.connect()) {
@@ -160,7 +160,7 @@ class MovedTableCheckTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void renameIsNamedAlthoughViewKeepsTheOldNameAndRetiringItCanBeUndone(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
             DebeziumWorker.stopped(stack, directory).moveByAdvancingSlot(pipeline);
@@ -175,7 +175,7 @@ class MovedTableCheckTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void backupDoesNotKeepTableFromBeingAttached(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings);
                 Connection backup = stack.connect()) {
@@ -191,7 +191,7 @@ class MovedTableCheckTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void replacingHealthyTableSaysWhichRowsAreNotPublished(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
             DebeziumWorker.stopped(stack, directory).moveByAdvancingSlot(pipeline);
@@ -203,7 +203,7 @@ class MovedTableCheckTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void retiringNeedsNoRightOnTheApplicationsSchema(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings);
                 Connection connection = stack.connect()) {
@@ -223,7 +223,7 @@ class MovedTableCheckTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void connectorWithHeartbeatTableIsToldTheWayOn(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
             String dryRun = DebeziumWorker.stopped(stack, directory).moveIn("events") + " --dry-run";

@@ -30,7 +30,7 @@ class MovedTableTest {
     Path directory;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void triggerDisabledForMomentIsNamedEverywhereUntilTableIsAttached(Stack stack) throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         String topic = stack.createTopic("orders", 1);
@@ -74,7 +74,7 @@ class MovedTableTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void interruptedMoveStopsCaptureOnlyUntilConnectorHasConfirmed(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
             DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
@@ -95,7 +95,7 @@ class MovedTableTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void rowThatConnectorWouldDeliverArrivesOrMoveIsRefused(Stack stack) throws Exception {
         DebeziumWorker debezium = DebeziumWorker.stopped(stack, directory);
         Files.writeString(

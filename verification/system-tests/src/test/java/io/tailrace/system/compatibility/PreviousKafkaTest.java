@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the engine and the router on the oldest Kafka libraries that they accept, which this module's pom lists. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class PreviousKafkaTest {
 
     private static final Path LIBRARIES = Path.of("target/previous-kafka").toAbsolutePath();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Causes faults under load, waits for their alerts in a real Prometheus, types what the runbooks say, waits for the
  * alerts to end, and counts the rows. All drills share one installation.
  */
-@Tag("ci")
+@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @SuppressWarnings("NullAway.Init") // by start()
@@ -92,7 +92,6 @@ class AlertDrillsTest {
     }
 
     @Test
-    @Tag("long")
     void keysStopped() throws Exception {
         String alert = "TailraceKeysStopped";
         Fault fault = workload -> {
@@ -118,7 +117,6 @@ class AlertDrillsTest {
     }
 
     @Test
-    @Tag("long")
     void databaseReadOnly() throws Exception {
         String alert = "TailraceDatabaseUnusable";
         Fault fault = workload -> database.execute(
@@ -141,7 +139,6 @@ class AlertDrillsTest {
     }
 
     @Test
-    @Tag("long")
     void handlersFailing() throws Exception {
         String alert = "TailraceHandlersFailing";
         Fault fault = workload -> database.execute("DELETE FROM app.switch WHERE name = 'bank'");
@@ -156,7 +153,6 @@ class AlertDrillsTest {
     }
 
     @Test
-    @Tag("long")
     void routerBehind() throws Exception {
         Fault fault = workload -> installation
                 .admin
@@ -173,7 +169,6 @@ class AlertDrillsTest {
     }
 
     @Test
-    @Tag("long")
     void engineWithoutProgress() throws Exception {
         String alert = "TailraceEngineStalled";
         Fault fault = workload -> database.execute(
@@ -188,7 +183,6 @@ class AlertDrillsTest {
     }
 
     @Test
-    @Tag("long")
     void slotInDanger() throws Exception {
         String alert = "TailraceSlotAtRisk";
         String retained = "SELECT max(pg_current_wal_lsn() - restart_lsn) FROM pg_replication_slots";
@@ -216,7 +210,6 @@ class AlertDrillsTest {
     }
 
     @Test
-    @Tag("long")
     @Order(Integer.MAX_VALUE)
     void brokerDiskFull() throws Exception {
         String alert = "TailraceRoutingSuspended";

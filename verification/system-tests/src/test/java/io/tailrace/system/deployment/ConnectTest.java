@@ -89,7 +89,7 @@ class ConnectTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void movesFromEngineAndBackThroughPauseChangeAndKill() throws Exception {
         pipeline.start(PipelineStage.ENGINE);
         List<String> fromEngine = captureSamples();

@@ -189,7 +189,7 @@ class PayloadCodecTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void testingKitUsesTheDeclaredCodec(Stack stack) throws Exception {
         try (Connection connection = migrated(stack)) {
             for (PayloadCodec codec : List.of(new Shop2(), new Shop3())) {

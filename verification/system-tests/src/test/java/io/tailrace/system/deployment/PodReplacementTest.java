@@ -103,7 +103,7 @@ class PodReplacementTest {
 
     /** The short form. Engine and executor still overlap with their successors. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void rollingUpdateOfSinglePodsDeliversEachRowOnceAndInOrder() throws Exception {
         install(workload -> 1);
         replaceAllPodsUnderLoad();

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests logging in to PostgreSQL with passwords, client certificates and restricted roles. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class PostgresLoginTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

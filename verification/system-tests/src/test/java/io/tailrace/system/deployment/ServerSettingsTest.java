@@ -66,7 +66,7 @@ class ServerSettingsTest {
             work_mem = 64""";
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void pipelineWorksWithUnusualDefaults(Stack stack) throws Exception {
         try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             migrate(pipeline.config());
@@ -76,7 +76,7 @@ class ServerSettingsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void migrationAndEngineWorkWithReadOnlyDefault(Stack stack) throws Exception {
         try (TestPipeline pipeline = pipelineWithUnusualDefaults(stack)) {
             stack.execute("ALTER ROLE " + stack.namespace() + " SET default_transaction_read_only = on");
@@ -89,7 +89,7 @@ class ServerSettingsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void everythingExceptEngineWorksThroughPooler(Stack stack, @TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
         int port = LocalPorts.findFree();
@@ -120,7 +120,7 @@ class ServerSettingsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void limitsWorkThroughPooler(Stack stack, @TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");
         int port = LocalPorts.findFree();
@@ -140,7 +140,7 @@ class ServerSettingsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     @SuppressWarnings("ThreeLetterTimeZoneID")
     void connectsThroughPoolerWithZoneThatTheServerDoesNotKnow(Stack stack, @TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(Files.isExecutable(PGBOUNCER), "needs the package pgbouncer");

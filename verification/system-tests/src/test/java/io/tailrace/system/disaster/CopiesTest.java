@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs parts and verbs on copies of a database, beside the original and on its Kafka cluster. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class CopiesTest {
 
     private static final String ADOPT = "db migrate --adopt-copy";

@@ -44,7 +44,7 @@ class DatabaseLossTest {
     Path directory;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void failoverWithSlot(Stack stack) throws Exception {
         try (Databases databases = new Databases(directory, EmbeddedPostgres::builder)) {
             failOverWithSlot(stack, databases, "Failover with the slot");

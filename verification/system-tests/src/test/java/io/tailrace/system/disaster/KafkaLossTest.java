@@ -59,7 +59,7 @@ class KafkaLossTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void lossWhilePartsAreStopped() throws Exception {
         blockKeys("stopped", "retrying");
         installation.stop(PipelineStage.values());

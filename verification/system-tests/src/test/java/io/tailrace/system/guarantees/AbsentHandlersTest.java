@@ -61,7 +61,7 @@ class AbsentHandlersTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void commandsWaitForFirstDeploymentAndRestartBesideExecutorWithoutHandlers() throws SQLException {
         MeterRegistry metrics = new SimpleMeterRegistry();
         CommandExecutor bare = startExecutor(Handlers.none(), metrics);
@@ -88,7 +88,7 @@ class AbsentHandlersTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void newNameAndVersionWaitForTheirRollout() throws SQLException {
         CommandExecutor old =
                 startExecutor(commands("shop.bill").toBuilder().add(new UpTo(1)).build());
@@ -127,7 +127,7 @@ class AbsentHandlersTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void versionIsGivenUpAlthoughAnotherVersionHasAHandler() throws SQLException {
         startExecutor(Handlers.builder().add(new UpTo(1)).build());
         pipeline.stack().execute("""

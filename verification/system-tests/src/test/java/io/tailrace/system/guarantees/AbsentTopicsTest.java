@@ -39,7 +39,7 @@ class AbsentTopicsTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void hiddenTopicOfPlaceholderIsReportedAndReadOnceGranted(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         try (Admin admin = stack.admin();

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
  * give the order.
  */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class BetweenServicesTest {
 
     private static final String SOLD = "sales.order-placed";

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
  * connections, concurrent cancels and requeues, and a partial rollout.
  */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class CommandContentionTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -73,7 +73,6 @@ class CommandContentionTest {
     }
 
     @Test
-    @Tag("long")
     void burstOfTenThousandSurvivesTerminatedConnections() throws Exception {
         int keys = 200;
         int each = 50;
@@ -91,7 +90,6 @@ class CommandContentionTest {
 
     /** Both are killed together in mid-burst. Capturing, scheduling and dispatching must each be atomic. */
     @Test
-    @Tag("long")
     void burstSurvivesKillOfEngineAndRouter() throws SQLException {
         int keys = 40;
         int each = 50;
@@ -238,7 +236,6 @@ class CommandContentionTest {
 
     /** The old executors lack the handler of a new command name. They pause it at first, and later forward its rows. */
     @Test
-    @Tag("long")
     void partialRolloutKeepsOrderAndUsesNoAttempts() throws SQLException {
         insertNewCommands(1, 30);
         await("the old release pauses the name")

@@ -28,7 +28,7 @@ class DifferentHandlersTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void eachCommandReachesItsHandlerInKeyOrder(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         List<String> names = List.of("shop.bill", "shop.mail", "shop.unknown", "shop.mail", "shop.bill");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that commands and events that a limit has parked come back through the engine and the router. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class ParkedRowsTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -35,7 +35,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Follows rows with the mark of a received event to their handler. No part has {@code inbound} in its configuration. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class ReceivedRowsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -74,7 +74,7 @@ class SecondWaysTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void reconcileAndRerunLeaveOutRefusedAndDiscardedEvents() throws Exception {
         insert(UUID.randomUUID(), "shop.order", "'{\"n\":91}'", BAD_HEADERS);
         insert(UUID.randomUUID(), "void.order", "'{\"n\":92}'", "{}");
@@ -110,7 +110,7 @@ class SecondWaysTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void eventThatOvertakesRerunRunsAgainAfterIt() throws Exception {
         // The rerun waits for this key before it reaches the other.
         String first = app.queryString("""

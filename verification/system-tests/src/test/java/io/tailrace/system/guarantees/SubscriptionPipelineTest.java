@@ -292,7 +292,7 @@ class SubscriptionPipelineTest {
 
     /** A kill may come before the claim, in the handler, between stamp and reply, or between reply and offset commit. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     @Order(Integer.MAX_VALUE) // The rows after a kill are stamped as crash suspects.
     void handlesEventsOnceAndInOrderDespiteExecutorKills(@TempDir Path directory) throws Exception {
         int keys = 6;

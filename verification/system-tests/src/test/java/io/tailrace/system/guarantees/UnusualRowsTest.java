@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
  * names contain special characters.
  */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class UnusualRowsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -148,7 +148,6 @@ class UnusualRowsTest {
     }
 
     @Test
-    @Tag("long")
     void oversizedRowsCanBeReplayedAfterLimitIsRaised() throws Exception {
         String large = "{ \"pad\" : \"" + "x".repeat(200_000) + "\"}";
         awaitDelivery(pipeline.destination("big"), insertEvent("big.small", "k", "{}"));

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the samples of the pages that need a running installation. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class SampleOutputsTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -53,7 +53,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Tests contracts and an encoded destination with all parts, a subscription and a real registry. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class ContractPipelineTest {
 
     /** More than a key may queue, and more than a partition queues unpacked. */

@@ -109,7 +109,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void printsWhatTheManualShows() throws Exception {
         // The retention of a destination that the router has created.
         ConfigResource sales = new ConfigResource(ConfigResource.Type.TOPIC, shop.pipeline.sales);
@@ -145,7 +145,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void recordsThatAreReadLaterRunNothing() throws Exception {
         shop.awaitRows(shop.both("late", "late", 1, SUCCEEDS), IS_DONE);
         shop.pipeline.stopExecutor();
@@ -174,7 +174,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void runningRowFinishesFirstAndIsNotRetried() throws Exception {
         try (Connection gate = shop.sql.connect()) {
             SqlRunner.execute(gate, "SELECT pg_advisory_lock(4711)");
@@ -204,7 +204,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void stoppedKeyStaysStoppedWhileOneOfItsRowsIsBusy() throws Exception {
         List<UUID> heads = shop.both("held", "held", 1, DIES);
         shop.awaitRows(shop.both("held", "held", 2, SUCCEEDS), WAITS);
@@ -236,7 +236,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void rowsBehindAnotherTenantsDeadLetterKeepItIncomplete() throws Exception {
         List<UUID> heads = shop.both("first", "queue", 1, DIES);
         shop.awaitRows(shop.both("second", "queue", 2, SUCCEEDS), WAITS);
@@ -260,7 +260,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void eventsThatShareAnIdStayApart() throws Exception {
         UUID shared = UUID.randomUUID();
         shop.event(VerifiedPipeline.SOLD, shared, "stays", null, 1, DIES);
@@ -286,7 +286,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void letterWithoutTenantGoesWithItsRow() throws Exception {
         shop.awaitRows(List.of(shop.command(null, "unnamed", 1, DIES), shop.command(null, null, 1, DIES)), IS_DEAD);
         shop.awaitLetters("", 2);
@@ -299,7 +299,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void asksBeforeItReleasesBlockedEvents() throws Exception {
         shop.event("unrouted.event", UUID.randomUUID(), "withheld", "withheld", 1, SUCCEEDS);
         UUID blocked = shop.event("withheld", "withheld", 2, SUCCEEDS);
@@ -319,7 +319,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void continuesAfterAFailureInEachStep() throws Exception {
         shop.awaitRows(shop.both("crash", "crash", 1, SUCCEEDS), IS_DONE);
         shop.both("crash", "crash", 2, DIES);
@@ -348,7 +348,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void erasesInSlicesWhatDoesNotFitTheHeap() throws Exception {
         for (int n = 1; n <= 6; n++) {
             shop.both("large", "large", n, n == 4 ? DIES : SUCCEEDS);
@@ -365,7 +365,7 @@ class ErasureTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesWhatStandsInItsWay() throws Exception {
         shop.awaitRows(shop.both("guarded", "guarded", 1, SUCCEEDS), IS_DONE);
         String trigger = "ALTER TABLE tailrace.internal_command %s TRIGGER tailrace_delete";

@@ -113,7 +113,7 @@ class HistoryPipelineTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void recordsKillTakeoverPauseAndRefusal(Stack stack) throws Exception {
         try (TestPipeline pipeline =
                 TestPipeline.migrated(stack, settings -> settings).start(PipelineStage.EXECUTOR)) {
@@ -147,7 +147,7 @@ class HistoryPipelineTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void recordsOutagesOfBothServers(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.running(stack, settings -> settings)) {
             // A wait before the recorder has seen its part ready would count as part of the start.
@@ -176,7 +176,7 @@ class HistoryPipelineTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void rowsFlowWithoutTheTopicOrItsAclAndAreRecordedLater(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         try (TestPipeline pipeline = TestPipeline.migrated(
@@ -201,7 +201,7 @@ class HistoryPipelineTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void abortedDeliveriesDoNotCount(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         try (TestPipeline pipeline = TestPipeline.running(stack, settings -> settings.route("sales.*"))) {

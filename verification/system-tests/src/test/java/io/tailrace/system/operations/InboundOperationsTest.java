@@ -123,7 +123,7 @@ class InboundOperationsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void eventsStayPrivateAndTakeEffectOnceThroughEveryVerb(Stack stack) throws SQLException {
         stack.createTopic("sender", 1);
         try (VerifiedPipeline pipeline = receiving(stack)) {
@@ -176,7 +176,7 @@ class InboundOperationsTest {
 
     /** The restore goes back to the first event. The second was handled, and the third is unread in the private topic. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void reconcileKeepsOrderOfEventsWhoseRowsWereLost(Stack stack) throws SQLException {
         stack.createTopic("sender", 1);
         try (VerifiedPipeline pipeline = receiving(stack)) {

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests reloading routes, and skipping or replaying the dead letters of stopped keys, while a router process runs. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class LiveRouterChangesTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -86,7 +86,6 @@ class LiveRouterChangesTest {
     }
 
     @Test
-    @Tag("long")
     void keyStopsAtDeadLetterUntilSkippedOrReplayed() throws Exception {
         UUID skipped = createStoppedKey("a");
         UUID replayed = createStoppedKey("b");

@@ -30,7 +30,7 @@ class PausedCommandsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void pausedCommandsRunInOrderAfterResume(Stack stack) throws SQLException {
         TestApplication app = TestApplication.create(stack);
         try (TestPipeline pipeline = TestPipeline.running(stack, settings -> settings)) {

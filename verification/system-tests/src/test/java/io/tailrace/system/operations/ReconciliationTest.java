@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class ReconciliationTest {
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void leavesEventsBehindKeyThatRouterHasStopped(Stack stack) throws SQLException {
         TestApplication app = TestApplication.create(stack);
         stack.createTopic("events.ledger", 1, Map.of("max.message.bytes", "4000"));

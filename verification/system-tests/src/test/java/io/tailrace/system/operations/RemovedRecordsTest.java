@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what an operator learns when Kafka may remove, or has removed, a record that a part still needs. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class RemovedRecordsTest {
 
     private static final String BILLING = "billing";

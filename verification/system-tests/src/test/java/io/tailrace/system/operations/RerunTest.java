@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests rerunning a subscription's completed events from a time window. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class RerunTest {
 
     private static final String BILLING = BillingHandler.BILLING;

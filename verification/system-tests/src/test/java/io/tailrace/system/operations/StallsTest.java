@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests that an executor which can work names what keeps rows from it, with no more than an executor's grants. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class StallsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

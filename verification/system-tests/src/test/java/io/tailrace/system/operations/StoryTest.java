@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator who knows only a customer's key finds a fault, and mends it with the command that {@code trace} prints. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class StoryTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a subscription with a webhook, and the verbs that meet its requests. Each test has a key of its own. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class SubscriptionWebhookTest {
 
     private static final String CRM = "crm";

@@ -67,7 +67,7 @@ class TopicChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void addedPartitionsAreReadInOrder() throws Exception {
         increasePartitions(sales, 6);
         publish("sales.order", 2);
@@ -104,7 +104,7 @@ class TopicChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void addedPatternStartsAtTheEndBesideAnOlderExecutor() throws Exception {
         publish("stock.moved", 2);
         awaitRouted(pipeline.destination("stock"), 1);
@@ -133,7 +133,7 @@ class TopicChangesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void eventsThatOnlyNarrowerExecutorsHaveReadAreHandledLater() throws Exception {
         stopExecutors();
         pipeline.configure(settings -> settings.subscription("billing", "sales.order"));

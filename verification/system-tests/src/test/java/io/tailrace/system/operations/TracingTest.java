@@ -140,7 +140,7 @@ class TracingTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void retriesReplayAndWebhookStayInTheTraceOfAWalMessage(Stack stack) throws Exception {
         Handlers handlers = Handlers.builder()
                 .tracing(tracing)
@@ -200,7 +200,7 @@ class TracingTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void runExportsItsLastSpansWhenItStops(Stack stack, @TempDir Path directory) throws Exception {
         try (Receiver receiver = new Receiver();
                 Receiver collector = new Receiver();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how {@code verify} reads tables and windows that are larger than its bounds. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class VerifyBoundsTest {
 
     private final List<String> stages = new ArrayList<>();

@@ -102,7 +102,7 @@ class VerifyCalmTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesTheLimitThatHasParkedARow(Stack stack) throws SQLException {
         Map<String, Object> limit = Map.of("commands", List.of("shop.work"), "rate", "1/d");
         try (VerifiedPipeline pipeline =
@@ -122,7 +122,7 @@ class VerifyCalmTest {
 
     /** The wait is longer than any test may take, so the verb returns only because it knows the refusal. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
     void namesMissingHandlerDeadLetterAndRefusalOfEngine(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
@@ -167,7 +167,7 @@ class VerifyCalmTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void saysWhereItCannotLook(Stack stack) throws SQLException {
         String compacted = stack.createTopic("events.stock", 1, Map.of("cleanup.policy", "compact,delete"));
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings.route("stock.*"))) {

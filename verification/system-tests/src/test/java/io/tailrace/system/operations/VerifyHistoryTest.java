@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests {@code verify} on rows with a past: an older schema, an earlier route, or an earlier event with their id. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class VerifyHistoryTest {
 
     @Test

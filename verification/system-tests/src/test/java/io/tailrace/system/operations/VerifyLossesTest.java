@@ -65,7 +65,7 @@ class VerifyLossesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesEventsOfRecreatedDestinationWithoutAuditFeed(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.route("sales.*", Map.of("audit", "false")))) {
@@ -88,7 +88,7 @@ class VerifyLossesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesRowsWhoseOffsetsTheRouterCommittedWithAbortedOutput(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
             Topics topics = pipeline.parts.topics();
@@ -117,7 +117,7 @@ class VerifyLossesTest {
      * transaction, or a restored snapshot has put them below its position. A restore also takes rows that Kafka has.
      */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesRowsThatEngineSkipped(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
             pipeline.startExecutor();
@@ -158,7 +158,7 @@ class VerifyLossesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesRowsThatExecutorsPassedAndDeadLettersThatKafkaLost(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
@@ -203,7 +203,7 @@ class VerifyLossesTest {
 
     /** An executor that takes a pattern for new after a rollback starts its topic at the end in the same way. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesEventsThatSubscriptionSkippedAtStartOfNewTopic(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(
                 stack,
@@ -231,7 +231,7 @@ class VerifyLossesTest {
 
     /** An engine that reads on while the payload's column has another name writes such raw records. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void namesEventsThatArrivedWithoutTheirPayloads(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
             String raw = pipeline.parts.topics().rawEvents();
@@ -261,7 +261,7 @@ class VerifyLossesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void isNotCleanAfterAttachUntilMissedRowsAreAccepted(Stack stack, @TempDir Path directory) throws Exception {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
             DebeziumWorker.stopped(stack, directory).moveByAdvancingSlot(pipeline.parts);
@@ -287,7 +287,7 @@ class VerifyLossesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void isNotCleanIfPatternCameBackNarrowerAndEventsStaySkipped(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {

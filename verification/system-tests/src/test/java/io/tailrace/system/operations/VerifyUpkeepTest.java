@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 class VerifyUpkeepTest {
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void reportsLossAcrossRestartUntilItIsMended(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings.with("verify.every", "1s"))) {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
@@ -92,7 +92,7 @@ class VerifyUpkeepTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void keepsBacklogAndAlarmUntilTheirRowsAreJudged(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings.with("verify.every", "1s"))) {
             VerifyRecords records = new VerifyRecords(pipeline.parts.config());
@@ -152,7 +152,7 @@ class VerifyUpkeepTest {
 
     /** The passes take only the newest record or two, so none of them would see the loss. */
     @Test
-    @Tag("ci")
+    @Tag("long")
     void verifiesTheWholeTimeInWhichAPartitionLackedItsLeader(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(
                 stack, settings -> settings.with("verify.every", "1s").with("verify.max-records", "2"))) {

@@ -67,7 +67,7 @@ final class SetupWorkload {
         parts.runCli(RightsPage.EXECUTOR, "verify");
         runAsOperator("verify --resend");
         parts.stopUpkeep();
-        // Skipped for the setup that CI runs, to keep it short.
+        // Skipped for the default setup, to keep it short.
         if (!setup.kafka().equals(ServerSetup.BUILT_IN)) {
             runOperatorVerbs();
             runAsOperator("erase --key a");

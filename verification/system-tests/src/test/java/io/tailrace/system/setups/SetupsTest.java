@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SetupsTest {
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void everySetupRunsWorkloadWithDocumentedRights(@TempDir Path data) throws IOException {
         Path logs = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "houses-");
         List<ServerSetup> setups = ServerSetup.select(System.getProperty("houses", "strict"));

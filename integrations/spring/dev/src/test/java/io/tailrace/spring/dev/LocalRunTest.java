@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("servers")
-@Tag("ci")
+@Tag("long")
 class LocalRunTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 

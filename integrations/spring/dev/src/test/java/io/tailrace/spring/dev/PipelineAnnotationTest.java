@@ -22,7 +22,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.test.context.TestContextManager;
 
 @Tag("servers")
-@Tag("ci")
+@Tag("long")
 class PipelineAnnotationTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
