@@ -4,7 +4,7 @@
 #   release_steps    the same for the steps that `release` adds
 #   left_out_tests   the tests that may always be skipped, each as Class or Class#method
 #
-# For --module, the caller also defines the function steps_of_module.
+# For --module, the caller also defines the functions steps_of_module and tests_of_module.
 #
 # shellcheck shell=bash disable=SC2154  # the caller sets these variables
 
@@ -16,7 +16,7 @@ Runs the checks for a merge. With CI=true, a skipped step or test fails the run.
   STEP...          Runs only these steps.
   --module FOLDER  Runs the checks of all tiers that concern one module, such as cdc-engine.
   --without NAME   Leaves out a step, or lets a test be skipped. Name a test as SomeTest or SomeTest#method.
-  --list           Lists the steps, and runs none."
+  --list           Lists the steps, or the checks of the module, and runs none."
 
 step_names=()
 # For each step: next tier, left out, not reached, stopped, skipped, failed or passed.
@@ -52,6 +52,11 @@ select_steps() {
         esac
         shift
     done
+    if $lists && [ -n "$module" ]; then
+        printf 'Steps: %s\n\nThe step module runs all linters, and these tests:\n' "${named[*]}"
+        tests_of_module "$module"
+        exit 0
+    fi
     if $lists; then list_steps && exit 0; fi
     [ ${#named[@]} -gt 0 ] || mapfile -t named < <(names_of "$tier")
     for name in "${named[@]}"; do result[$name]='not reached'; done

@@ -39,11 +39,13 @@ steps_with() {
 }
 
 print_remainder() {
-    local unfinished next_tier ci_mode=''
-    [ "${CI:-}" != true ] || ci_mode='CI=true '
+    local unfinished next_tier name variables=''
+    for name in CI BASE_IMAGES JDK25_HOME JSON_SCHEMA_SUITE; do
+        [ -z "${!name:-}" ] || variables+=$(printf '%s=%q ' "$name" "${!name}")
+    done
     unfinished=$(steps_with 'failed|stopped|not reached|skipped')
     next_tier=$(steps_with 'next tier')
-    if [ -n "$unfinished" ] && [ -z "$module" ]; then echo "To continue: ${ci_mode}.ci/run$unfinished$test_options"; fi
+    if [ -n "$unfinished" ] && [ -z "$module" ]; then echo "To continue: $variables.ci/run$unfinished$test_options"; fi
     if [ -n "$next_tier" ]; then
         echo "Left to .ci/run release:$next_tier" | fold -s -w 120
     else

@@ -32,6 +32,9 @@ tests_of_step() {
     fi
 }
 
+# Prints the test files of the build whose paths match the pattern.
+tests_named() { list_modules | find_tests | grep -E "$1"; }
+
 # Prints a module's own tests, and those that other modules have for it.
 tests_of_module() {
     local others=
@@ -41,12 +44,14 @@ tests_of_module() {
         command-executor) others="$proofs/commands $system/guarantees $system/operations ${system%/*}/executor" ;;
         cli | core/operations) others="cli $system/operations $system/manual" ;;
         core/contract) others="$system/guarantees $system/compatibility" ;;
-        core/formats) others="$system/operations/ContractPipelineTest.java $system/guarantees/BetweenServicesTest.java" ;;
+        core/formats) others=$(tests_named 'Contract|Registry|Encod|Receiver|BetweenServices|DocumentedCommands') ;;
         core/kafka | core/postgres) others="$system/guarantees $system/deployment $system/setups" ;;
         core/outbox-client) others="$system/simulation $system/compatibility $system/setups" ;;
-        integrations/connect) others=$system/deployment/ConnectTest.java ;;
+        integrations/connect) others=$(tests_named 'Connect(or|Test)') ;;
+        integrations/console) others=$(tests_named 'Console|Story') ;;
+        integrations/migrations) others=$(tests_named Migrat) ;;
         integrations/jackson3) others=$system/deployment/PayloadCodecTest.java ;;
-        integrations/opentelemetry) others=$system/operations/TracingTest.java ;;
+        integrations/opentelemetry) others=$(tests_named Tracing) ;;
         integrations/runtime) others="cli $system/deployment" ;;
         integrations/spring/*) others=integrations/spring ;;
     esac

@@ -48,6 +48,12 @@ class StreamsSettingsTest {
         }
     }
 
+    /** A kill shows a missing transaction only if it comes between a send and the commit of its offset. */
+    @Test
+    void exactlyOnceMakesStreamsUseTransactions() {
+        assertThat(StreamsSettings.of(config)).containsEntry("processing.guarantee", "exactly_once_v2");
+    }
+
     @Test
     void kafkaHasThePrivateFieldsThatTheRouterUses() {
         assertThat(CachedTopicIds.isSupported()).isTrue();
