@@ -99,7 +99,7 @@ class GapTest {
         assertThat(operations.refusals()).isEmpty();
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void partitioningDoesNotHideAnEarlierGap(Stack stack) throws Exception {
         TailraceConfig config = setUpExpiredRecord(stack);
@@ -116,7 +116,7 @@ class GapTest {
                 .contains("was altered");
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void recoversEventThatSharesIdWithExpiredRecord(Stack stack) throws Exception {
         TailraceConfig config = setUpExpiredRecord(stack);
@@ -137,7 +137,7 @@ class GapTest {
         assertThat(awaitEventNames(stack, 2)).containsExactly("a.captured", "a.missed");
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void recoversTransactionOpenForDays(Stack stack) throws Exception {
         TailraceConfig config = setUpExpiredRecord(stack);
@@ -178,7 +178,7 @@ class GapTest {
         }
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void heartbeatsAdvanceTheTimeOfTheOldestOpenTransaction(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
@@ -193,7 +193,7 @@ class GapTest {
         }
     }
 
-    @Tag("ci")
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(strings = {"lost position", "recreated topic", "interrupted recovery"})
     void unreadMessagesSurviveWithoutUsablePosition(String cause, Stack stack) throws Exception {
@@ -233,7 +233,7 @@ class GapTest {
         assertThat(operations.refusals()).isEmpty();
     }
 
-    @Tag("ci")
+    @Tag("long")
     @Test
     void futureEventWithoutInsertTimeIsNotPublishedAgain(Stack stack) throws Exception {
         EngineFixture.migrate(stack);

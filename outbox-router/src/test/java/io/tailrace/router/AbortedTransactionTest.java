@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests rebalances in which a thread's transaction is aborted, while Kafka Streams would keep some of its tasks. */
 @RealParts
-@Tag("ci")
+@Tag("long")
 class AbortedTransactionTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

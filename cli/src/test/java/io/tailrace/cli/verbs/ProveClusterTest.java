@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ProveClusterTest {
 
     @Test
-    @Tag("ci")
+    @Tag("long")
     void rowsSurviveDeathOfRouterAndController() {
         prove(List.of(ClusterFault.KILL_ROUTER, ClusterFault.KILL_CONTROLLER));
     }
