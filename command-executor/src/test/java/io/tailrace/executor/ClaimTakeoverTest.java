@@ -23,15 +23,15 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ClaimTakeoverTest {
 
-    /** A claim expires at most 5 s after this. */
-    private static final Duration HANDLER_TIMEOUT = Duration.ofMillis(500);
+    /** A claim expires at most 5 s after this. No router runs, so a handler that timed out would never be retried. */
+    private static final Duration HANDLER_TIMEOUT = Duration.ofSeconds(10);
 
     @Test
     void keyOfSuspendedWorkerContinuesOnAnotherExecutor(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(HANDLER_TIMEOUT))) {
             UUID id = shop.sendDue("ship", "o-1");
             UUID next = shop.sendDue("ship", "o-1");
-            try (ChildJvm child = KilledExecutorTest.child(shop, 400)) {
+            try (ChildJvm child = KilledExecutorTest.child(shop, 60_000)) {
                 child.awaitLine("in the handler", ExecutorFixture.TIMEOUT.multipliedBy(4));
                 child.pause();
                 shop.executor(EffectHandlers.succeeding("ship"));

@@ -197,9 +197,11 @@ class CrashSuspectsTest {
                     .containsEntry("status", "PENDING")
                     .containsEntry("attempts", "1");
             assertThat(shop.row(id)).containsEntry("turn", "2");
-            assertThat(shop.count("SELECT count(*) FROM tailrace.schedule_command('ship', 'once', 'ignore')"
-                            + " WHERE outcome = 'IGNORED'"))
-                    .isEqualTo(1);
+            // The answer is RUNNING while the executor's repeated claim holds the row.
+            shop.awaitCount(
+                    "SELECT count(*) FROM tailrace.schedule_command('ship', 'once', 'ignore')"
+                            + " WHERE outcome = 'IGNORED' AND scheduled = '" + id + "'",
+                    1);
             first.close();
             assertThat(failureColumns(shop.row(id)))
                     .isEqualTo(Map.of("status", "PENDING", "attempts", "0", "last_error", ""));
