@@ -131,6 +131,12 @@ final class SeekVerb extends Verb.OnOneSource {
             err().println(
                             "overlap: the receiver has already read past the group, so both may have handled some records");
         }
+        long kept = moves.stream().mapToLong(Move::kept).sum();
+        if (to instanceof SeekTarget.Group && kept > 0) {
+            err().println(("received: this service already has %s that the group has read. A subscription that you"
+                            + " add now handles those events again, unless it has from: latest")
+                    .formatted(Plural.of(kept, "offset")));
+        }
     }
 
     private void printRisk(String label, Risk risk, Instant remembered) {

@@ -1,5 +1,6 @@
 package io.tailrace.operations.inbound;
 
+import io.tailrace.contract.Plural;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.read.TopicScanner;
@@ -44,6 +45,7 @@ public final class InboundSeek {
      * @param from empty if the partition was never read
      * @param skipped what is now never received, including what Kafka has already deleted
      * @param repeated what was received, and is read again
+     * @param kept what was received, and lies before the new position
      * @param taken what is read although it may take effect twice
      * @param withheld what lies between the target and a limit
      * @param isBeginningKnown false if an earlier release began the partition, so that all offsets count as received
@@ -55,6 +57,7 @@ public final class InboundSeek {
             long to,
             long skipped,
             long repeated,
+            long kept,
             Risk taken,
             Risk withheld,
             boolean isBeginningKnown) {
@@ -195,8 +198,8 @@ public final class InboundSeek {
     private List<Move> move(StoredPositions positions, Target target, Request request) throws SQLException {
         SenderTopic topic = target.topic();
         Map<Integer, Position> own = topic.own(positions.read(topic.name()));
-        boolean hasBegun = positions.isStarted(topic.name())
-                || own.values().stream().anyMatch(each -> !each.received().isEmpty());
+        boolean hasReceived = own.values().stream().anyMatch(each -> !each.received().isEmpty());
+        boolean hasBegun = hasReceived || positions.isStarted(topic.name());
         List<Move> moves = new ArrayList<>();
         for (TopicPartition partition : topic.partitions()) {
             Optional<Position> stored = Optional.ofNullable(own.get(partition.partition()));
@@ -206,6 +209,13 @@ public final class InboundSeek {
                         ("The group's offset in %s lies before records that were skipped here, or that the inbox has"
                                         + " forgotten. They could take effect twice. To read them nevertheless, add --accept-repeats")
                                 .formatted(partition));
+            }
+            if (request.isTakeover() && hasReceived && move.skipped() > 0) {
+                throw new StartRefused(
+                        ("The group is ahead of the receiver in %s, so this service's subscriptions would miss %s. Let the"
+                                        + " executors receive them, and repeat this. If no subscription needs them, stop the executors,"
+                                        + " seek to latest, and repeat this with --accept-repeats")
+                                .formatted(partition, Plural.of(move.skipped(), "offset")));
             }
             moves.add(move);
             if (!request.dryRun()) {
@@ -245,6 +255,7 @@ public final class InboundSeek {
                 to,
                 received.countAbsent(next, to),
                 received.count(to, next),
+                received.count(0, to),
                 new Risk(received.countAbsent(to, next), received.count(to, remembered)),
                 new Risk(received.countAbsent(wanted, to), received.count(wanted, Math.min(to, remembered))),
                 stored.map(each -> each.createdAt().isPresent()).orElse(true));

@@ -218,6 +218,25 @@ class InboundBeginningTest {
         }
     }
 
+    @Test
+    void aSecondGroupSkipsNothingOfTheFirstSubscription(Stack stack) throws SQLException {
+        String topic = stack.createTopic("sender", 1);
+        String group = "group:" + group(stack);
+        try (VerifiedPipeline pipeline = withoutParts(stack);
+                KafkaConsumer<String, String> listener = new KafkaConsumer<>(member(stack))) {
+            send(pipeline, topic, 0, Duration.ZERO, 1, 2, 3);
+            seek(pipeline, "earliest", "0");
+            stack.execute("UPDATE tailrace.inbound_position SET next_offset = 2");
+
+            listener.commitSync(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(3)));
+            assertThat(pipeline.parts.run(SEEK + group, 3)).contains("subscriptions would miss 1 offset");
+            assertThat(pipeline.app.queryString(OFFSETS)).isEqualTo("2");
+
+            listener.commitSync(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(2)));
+            assertThat(pipeline.parts.run(SEEK + group)).contains("2 offsets that the group has read", "from: latest");
+        }
+    }
+
     private static VerifiedPipeline receiving(Stack stack, UnaryOperator<PipelineSettings> change) throws SQLException {
         return new VerifiedPipeline(
                 stack,
