@@ -83,6 +83,10 @@ public record Claim(
         return new Claim(request, verdict, changed, waitMillis, blockerId, detail, xid, unflushed);
     }
 
+    public Claim withRequest(ClaimRequest changed) {
+        return new Claim(changed, verdict, row, waitMillis, blockerId, detail, xid, unflushed);
+    }
+
     static Claim run(ClaimRequest request, ClaimedRow row, long xid) {
         return new Claim(request, Verdict.RUN, row, 0, null, "", xid);
     }

@@ -34,6 +34,10 @@ public record ClaimRequest(
         return new ClaimRequest(id, source, orderingKey, newPlace, revision, xid, rejected, event);
     }
 
+    public ClaimRequest withEvent(EventContent newEvent) {
+        return new ClaimRequest(id, source, orderingKey, place, revision, xid, rejected, newEvent);
+    }
+
     public EventContent requireEvent() {
         return Objects.requireNonNull(event, () -> "bug in the executor: command " + id + " is used as an event");
     }

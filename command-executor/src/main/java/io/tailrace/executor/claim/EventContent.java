@@ -69,4 +69,9 @@ public record EventContent(
             boolean replay) {
         this(name, version, payload, payloadOmitted, contentType, headersJson, origin, raw, replay, null);
     }
+
+    public EventContent withName(String newName, int newVersion) {
+        return new EventContent(
+                newName, newVersion, payload, payloadOmitted, contentType, headersJson, origin, raw, replay, replayId);
+    }
 }

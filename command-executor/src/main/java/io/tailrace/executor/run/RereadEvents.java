@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.Claim;
@@ -15,8 +16,9 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Lets the retry or replay of a received event see a corrected {@code encoding} or {@code trust-roles}. A seek stores the
- * corrected row under the event's id, so the inbox skips its record, and the waiting record has the former content.
+ * Lets the retry or replay of a received event see a corrected {@code event-name}, {@code encoding} or
+ * {@code trust-roles}. A seek stores the corrected row under the event's id, so the inbox skips its record, and the waiting
+ * record has the former content.
  */
 final class RereadEvents {
 
@@ -33,17 +35,26 @@ final class RereadEvents {
         return new OutboxReader(channel.source().tables())
                 .find(connection, claim.id())
                 .map(OutboxReader.OutboxEntry::content)
-                .filter(stored -> stored.name().equals(row.name()) && isWholeCorrection(claim.id(), stored, channel))
-                .map(stored -> claim.withRow(new ClaimedRow(
-                        row.name(),
+                .filter(stored -> isWholeCorrection(claim.id(), stored, channel))
+                .map(stored -> withContent(claim, stored))
+                .filter(corrected -> corrected.name().equals(row.name())
+                        || channel.handlers().findHandler(corrected).isPresent())
+                .orElse(claim);
+    }
+
+    private static Claim withContent(Claim claim, EventContent stored) {
+        ClaimedRow row = claim.requireRow();
+        ClaimRequest request = claim.request();
+        return claim.withRequest(request.withEvent(request.requireEvent().withName(stored.name(), stored.version())))
+                .withRow(new ClaimedRow(
+                        stored.name(),
                         row.orderingKey(),
                         stored.payload(),
                         stored.contentType(),
                         stored.headersJson(),
                         stored.origin(),
                         row.progress(),
-                        row.lagMillis())))
-                .orElse(claim);
+                        row.lagMillis()));
     }
 
     private static boolean isWholeCorrection(UUID id, EventContent stored, Channel channel) {

@@ -279,6 +279,37 @@ class InboundOperationsTest {
         }
     }
 
+    @Test
+    @Tag("long")
+    void anEventThatWaitsUnderAWrongNameRunsUnderTheCorrectedOne(Stack stack) throws SQLException {
+        stack.createTopic("sender", 1);
+        Clerk clerk = new Clerk();
+        Handlers handlers = Handlers.builder().addMethods(clerk).build();
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack,
+                settings -> settings.subscription(BILLING, "sales.*")
+                        .with("inbound.shop.topics", sender(stack))
+                        .with("inbound.shop.trust-roles", "true")
+                        .with("inbound.shop.event-name", "sales.placed"))) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            sendUnderOneId(pipeline, "{\"n\":1}", "{\"n\":2}");
+            readFromStart(pipeline, handlers, () -> pipeline.app
+                    .queryString("SELECT count(*) FROM tailrace.delivery WHERE status = 'PENDING'")
+                    .equals("2"));
+
+            pipeline.parts.configure(settings -> settings.with("inbound.shop.event-name", SOLD));
+            pipeline.parts.run("subscriptions seek shop --to earliest");
+            try (CommandExecutor executor = pipeline.parts.newExecutor(handlers)) {
+                executor.start();
+                pipeline.awaitRecords(pipeline.parts.topics().inboundEvents(), 4);
+                pipeline.parts.run("subscriptions resume billing sales.placed");
+                await().atMost(TIMEOUT)
+                        .untilAsserted(() -> assertThat(clerk.handled).containsExactly("n1", "n2"));
+                pipeline.awaitClean(BILLING, Map.of(Verdict.DELIVERED, 2L));
+            }
+        }
+    }
+
     private static void readFromStart(VerifiedPipeline pipeline, Handlers handlers, Callable<Boolean> isDone) {
         pipeline.parts.run("subscriptions seek shop --to earliest");
         try (CommandExecutor executor = pipeline.parts.newExecutor(handlers)) {
