@@ -1,5 +1,6 @@
 package io.tailrace.executor.claim;
 
+import java.util.HashMap;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads what the database remembers of received records, and writes {@code inbound_record}. Not thread-safe. */
 public final class InboundRecords {
 
-    private static final String COLUMNS = "id, event_id, sender_id, digest, ordinal, topic, event_name, outcome";
+    private static final String COLUMNS = "id, event_id, sender_id, digest, sender_epoch, ordinal, topic, event_name, outcome";
     private static final String IDS = "?::text[]::uuid[]";
     private static final String IS_STORED = "outcome IN ('stored', 'shared')";
     private static final String PAYLOAD = "coalesce(pg_catalog.convert_to(payload::text, 'UTF8'), payload_binary)";
@@ -37,6 +38,7 @@ public final class InboundRecords {
             UUID eventId,
             @Nullable UUID senderId,
             UUID digest,
+            @Nullable Integer senderEpoch,
             long ordinal,
             String topic,
             String name,
@@ -117,10 +119,11 @@ public final class InboundRecords {
                         row.getObject(2, UUID.class),
                         row.getObject(3, UUID.class),
                         row.getObject(4, UUID.class),
-                        row.getLong(5),
-                        row.getString(6),
+                        row.getObject(5, Integer.class),
+                        row.getLong(6),
                         row.getString(7),
-                        InboundOutcome.of(row.getString(8))));
+                        row.getString(8),
+                        InboundOutcome.of(row.getString(9))));
     }
 
     public List<OutboxRow> outboxRows(Collection<UUID> ids) throws SQLException {
@@ -162,13 +165,26 @@ public final class InboundRecords {
                 id);
     }
 
-    /** Returns since when the inbox knows each of the events, if it does. The recursion lists the subscriptions by index. */
+    /**
+     * Returns since when the inbox knows each of the events, or else when it was erased. The recursion lists the
+     * subscriptions by index.
+     */
     public Map<UUID, Instant> inboxTimes(Collection<UUID> ids) throws SQLException {
         String sql = """
                 WITH RECURSIVE s (name) AS (SELECT min(subscription) FROM %1$s
                     UNION ALL SELECT (SELECT min(subscription) FROM %1$s WHERE subscription > s.name) FROM s WHERE s.name IS NOT NULL)
                 SELECT event_id, min(created_at) FROM %1$s
                  WHERE subscription = ANY (ARRAY(SELECT name FROM s)) AND event_id = ANY (%2$s) GROUP BY event_id""".formatted(inbox, IDS);
+        Map<UUID, Instant> known = new HashMap<>();
+        if (isMigrated) {
+            known.putAll(
+                    times("SELECT id, erased_at FROM %s WHERE id = ANY (%s) AND NOT needs_key".formatted(erased, IDS), ids));
+        }
+        known.putAll(times(sql, ids));
+        return known;
+    }
+
+    private Map<UUID, Instant> times(String sql, Collection<UUID> ids) throws SQLException {
         return Sql.map(
                 connection,
                 sql,
@@ -186,15 +202,17 @@ public final class InboundRecords {
                 connection,
                 """
                 INSERT INTO %1$s AS r (%2$s)
-                SELECT * FROM unnest(%3$s, %3$s, %3$s, %3$s, ?::text[]::bigint[], ?::text[], ?::text[], ?::text[])
+                SELECT * FROM unnest(%3$s, %3$s, %3$s, %3$s, ?::text[]::integer[], ?::text[]::bigint[], ?::text[], ?::text[], ?::text[])
                     ON CONFLICT (id) DO UPDATE
                    SET event_id = excluded.event_id, sender_id = excluded.sender_id, digest = excluded.digest,
-                       ordinal = excluded.ordinal, event_name = excluded.event_name, outcome = excluded.outcome,
+                       sender_epoch = excluded.sender_epoch, ordinal = excluded.ordinal,
+                       event_name = excluded.event_name, outcome = excluded.outcome,
                        received_at = CASE r.outcome WHEN excluded.outcome THEN r.received_at ELSE excluded.received_at END""".formatted(records, COLUMNS, IDS),
                 texts(decisions, Decision::position),
                 texts(decisions, Decision::eventId),
                 texts(decisions, Decision::senderId),
                 texts(decisions, Decision::digest),
+                texts(decisions, Decision::senderEpoch),
                 texts(decisions, Decision::ordinal),
                 texts(decisions, Decision::topic),
                 texts(decisions, Decision::name),

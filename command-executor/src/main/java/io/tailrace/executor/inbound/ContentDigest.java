@@ -40,7 +40,7 @@ final class ContentDigest {
     static UUID of(RecordFields fields, List<String> types, Predicate<String> isInKey, boolean isJson) {
         StringBuilder text = new StringBuilder();
         HEADERS.forEach(header -> append(text, fields.envelope().attributes().get(header)));
-        append(text, fields.envelope().hasRoutedKey() ? null : fields.key());
+        append(text, fields.key());
         append(text, fields.type());
         append(text, joined(types));
         Bytes payload = fields.payload();

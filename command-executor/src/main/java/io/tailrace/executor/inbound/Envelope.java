@@ -1,5 +1,7 @@
 package io.tailrace.executor.inbound;
 
+import java.util.Optional;
+import io.tailrace.contract.record.Place;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
@@ -54,7 +56,16 @@ record Envelope(
         return attributes.get(name.key());
     }
 
-    /** Whether Tailrace's router has chosen the record's key, which is then the id, the ordering key or another header. */
+    /** Returns the epoch in which a Tailrace sender has published the event. */
+    @Nullable
+    Integer senderEpoch() {
+        return Optional.ofNullable(get(HeaderName.SEQ))
+                .flatMap(Place::parse)
+                .map(Place::epoch)
+                .orElse(null);
+    }
+
+    /** Whether Tailrace's router may have chosen the record's key, which is then the id, the ordering key or another header. */
     boolean hasRoutedKey() {
         return form == Form.TAILRACE && key != null && hasRoutingValue(key.utf8());
     }

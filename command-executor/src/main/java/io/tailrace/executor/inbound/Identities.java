@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>{@code event-id} is stated</td><td>the earlier event</td></tr>
  * <tr><td>different CloudEvents have had its id</td><td>a new event, because that id identifies nothing</td></tr>
  * <tr><td>the last record with its id had the same content</td><td>the earlier event</td></tr>
+ * <tr><td>a Tailrace sender has published its id and name again, in another epoch</td><td>the earlier event</td></tr>
  * <tr><td>otherwise</td><td>a new event</td></tr>
  * </table>
  *
@@ -83,13 +84,13 @@ final class Identities {
     private void identify(Arrival arrival) throws SQLException {
         Decision known = earlier.at(arrival.position());
         boolean wasStored = known != null && known.outcome().isStored();
-        if (arrival.kind() == Kind.UNREADABLE) {
-            if (earlier.rows(arrival.row().id()).isEmpty()) {
-                insert(arrival.row());
-            }
-        } else if (arrival.kind() == Kind.OWN || isCopyOfOwn(arrival, known)) {
+        if (arrival.kind() == Kind.OWN || (!wasStored && isOwn(arrival, known))) {
             if (!wasStored) {
                 note(arrival, arrival.position(), 0, InboundOutcome.OWN);
+            }
+        } else if (arrival.kind() == Kind.UNREADABLE) {
+            if (earlier.rows(arrival.row().id()).isEmpty()) {
+                insert(arrival.row());
             }
         } else if (known != null && wasStored) {
             storeAgain(arrival, known.eventId(), known.outcome());
@@ -110,7 +111,7 @@ final class Identities {
             storeAgain(arrival, formerId, InboundOutcome.STORED);
         } else if (latest != null) {
             boolean isCopiedId = arrival.kind() == Kind.CLOUD_EVENT && latest.ordinal() > 0;
-            follow(arrival, latest.eventId(), !isCopiedId && isSameEvent(latest, arrival));
+            follow(arrival, latest.eventId(), !isCopiedId && (isSameEvent(latest, arrival) || isRecovered(latest, arrival)));
         } else if (old != null && goesByFormerId(arrival)) {
             follow(
                     arrival,
@@ -191,6 +192,7 @@ final class Identities {
                 eventId,
                 arrival.senderId(),
                 arrival.digest(),
+                arrival.senderEpoch(),
                 ordinal,
                 arrival.topic(),
                 arrival.kind() == Kind.OWN ? "" : arrival.row().name(),
@@ -225,6 +227,19 @@ final class Identities {
                         && arrival.row().mark().inbound().equals(inboundOfTopic.get(stored.topic())));
     }
 
+    /**
+     * A sender that has lost its raw topics publishes its outbox again, in a new epoch. By then a payload may have lost its
+     * secrets. The records that a stream processor derives from one record all have that record's epoch.
+     */
+    private static boolean isRecovered(Decision stored, Arrival arrival) {
+        return arrival.kind() == Kind.CLOUD_EVENT
+                && stored.senderEpoch() != null
+                && arrival.senderEpoch() != null
+                && !stored.senderEpoch().equals(arrival.senderEpoch())
+                && stored.topic().equals(arrival.topic())
+                && stored.name().equals(arrival.row().name());
+    }
+
     /** The time tells a record from the one at its offset in a recreated topic. */
     private static boolean isSameRecord(Received one, Received other) {
         return one.position().equals(other.position()) && one.time().equals(other.time());
@@ -239,7 +254,7 @@ final class Identities {
                                 .equals(arrival.former().mark().id()));
     }
 
-    /** Whether only the inbox remembers the id, and the record is old enough to have been that event. */
+    /** Whether only the inbox or an erasure remembers the id, and the record is old enough to have been that event. */
     private boolean wasHandledAs(UUID eventId, Arrival arrival) throws SQLException {
         return !earlier.isTaken(eventId)
                 && earlier.inInboxSince(eventId)
@@ -268,17 +283,26 @@ final class Identities {
     }
 
     private Optional<UUID> ownIdIn(Arrival arrival) {
+        if (arrival.ownEvent() != null) {
+            return Optional.of(arrival.ownEvent().id());
+        }
         Received mark = arrival.row().mark();
         return mark.source().equals(ownSource) && RowIds.isUuid(mark.id())
                 ? Optional.of(UUID.fromString(mark.id()))
                 : Optional.empty();
     }
 
-    /** Whether a mirror has brought an own event back unchanged. */
-    private boolean isCopyOfOwn(Arrival arrival, @Nullable Decision known) throws SQLException {
+    /** Whether the router has written the record, or a mirror has brought an own event back unchanged. */
+    private boolean isOwn(Arrival arrival, @Nullable Decision known) throws SQLException {
         Optional<UUID> id = ownIdIn(arrival);
         if (id.isEmpty()) {
             return false;
+        }
+        Arrival.OwnEvent claimed = arrival.ownEvent();
+        if (claimed != null) {
+            // An answer has the id of the event, and a name of its own. An event of emit has no row to compare.
+            List<OutboxRow> own = earlier.rows(id.get());
+            return own.isEmpty() || own.stream().anyMatch(row -> row.name().equals(claimed.name()));
         }
         for (OutboxRow own : earlier.rows(id.get())) {
             if (hasContent(

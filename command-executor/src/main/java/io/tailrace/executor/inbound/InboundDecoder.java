@@ -61,7 +61,7 @@ public final class InboundDecoder {
     }
 
     /** The routes belong to the key of the cache, because they can be reloaded. */
-    private record OwnEvent(String name, RoutesConfig routes) {}
+    private record RoutedName(String name, RoutesConfig routes) {}
 
     private final InboundConfig inbound;
     private final TailraceConfig config;
@@ -73,7 +73,7 @@ public final class InboundDecoder {
     private final Optional<RecordTemplate> idTemplate;
     private final OrderingKeys keys;
     private final Notices notices = new Notices();
-    private final BoundedCache<OwnEvent, SubscribedTopics> ownTopics = new BoundedCache<>(MAX_CACHED_NAMES);
+    private final BoundedCache<RoutedName, SubscribedTopics> ownTopics = new BoundedCache<>(MAX_CACHED_NAMES);
 
     /** @param config restricted to the receiving source */
     public InboundDecoder(
@@ -96,14 +96,19 @@ public final class InboundDecoder {
      */
     public Arrival decode(ConsumerRecord<byte[], byte[]> record, String topicId) throws RegistryUnavailableException {
         UUID position = RowIds.ofPosition(topicId, record);
+        Optional<Arrival.OwnEvent> claimed = Optional.empty();
+        Arrival arrival;
         try {
             Envelope written = withIdInValue(record, Envelope.of(record));
-            return isOwn(written, record.topic())
-                    ? withoutEvent(record, position, Kind.OWN, "")
-                    : arrivalOf(record, written, position);
+            if (isCopyOfReceived(written)) {
+                return withoutEvent(record, position, Kind.OWN, "");
+            }
+            claimed = ownEventIn(written, record.topic());
+            arrival = arrivalOf(record, written, position);
         } catch (UnreadableRecord unreadable) {
-            return withoutEvent(record, position, Kind.UNREADABLE, String.valueOf(unreadable.getMessage()));
+            arrival = withoutEvent(record, position, Kind.UNREADABLE, String.valueOf(unreadable.getMessage()));
         }
+        return claimed.map(arrival::claiming).orElse(arrival);
     }
 
     private Arrival withoutEvent(ConsumerRecord<byte[], byte[]> record, UUID position, Kind kind, String cause) {
@@ -117,24 +122,35 @@ public final class InboundDecoder {
         return Arrival.withoutEvent(standIn, kind, position);
     }
 
-    /** The own source alone proves nothing, because a stream processor copies it to its answers. */
-    private boolean isOwn(Envelope envelope, String topic) {
-        boolean hasOwnSource = ownSource.equals(envelope.get(HeaderName.CE_SOURCE));
-        if (Received.read(envelope.get(HeaderName.CE_ID), envelope.attributes().get(Received.HEADER))
-                .isPresent()) {
-            // Storing a copy from the private topic or from an audit feed would cause the next copy.
-            return hasOwnSource || envelope.get(HeaderName.DESTINATION) != null;
-        }
-        String type = envelope.get(HeaderName.CE_TYPE);
-        return hasOwnSource
-                && type != null
-                && RowName.event(type).name().isPresent()
-                && ownTopics
-                        .get(new OwnEvent(type, routes.get()), this::destinationsOf)
-                        .isRoutedTo(topic);
+    /** Storing a copy from the private topic or from an audit feed would cause the next copy. */
+    private boolean isCopyOfReceived(Envelope envelope) {
+        return Received.read(envelope.get(HeaderName.CE_ID), envelope.attributes().get(Received.HEADER))
+                        .isPresent()
+                && (hasOwnSource(envelope) || envelope.get(HeaderName.DESTINATION) != null);
     }
 
-    private SubscribedTopics destinationsOf(OwnEvent event) {
+    private boolean hasOwnSource(Envelope envelope) {
+        return ownSource.equals(envelope.get(HeaderName.CE_SOURCE));
+    }
+
+    /** The own source alone proves nothing, because a stream processor copies it to its answers. */
+    private Optional<Arrival.OwnEvent> ownEventIn(Envelope envelope, String topic) {
+        String id = envelope.get(HeaderName.CE_ID);
+        String type = envelope.get(HeaderName.CE_TYPE);
+        if (!hasOwnSource(envelope)
+                || id == null
+                || !RowIds.isUuid(id)
+                || type == null
+                || RowName.event(type).name().isEmpty()) {
+            return Optional.empty();
+        }
+        SubscribedTopics destinations = ownTopics.get(new RoutedName(type, routes.get()), this::destinationsOf);
+        return destinations.isRoutedTo(topic)
+                ? Optional.of(new Arrival.OwnEvent(UUID.fromString(id), type))
+                : Optional.empty();
+    }
+
+    private SubscribedTopics destinationsOf(RoutedName event) {
         return SubscribedTopics.of(
                 List.of(event.name()), event.routes(), config.topicNames(), config.subscriptionNames());
     }
@@ -174,6 +190,8 @@ public final class InboundDecoder {
                 position,
                 identity.id().isEmpty() ? null : RowIds.ofSender(mark.source(), identity.id()),
                 ContentDigest.of(fields, type.values(), keys::reads, row.isJson()),
+                written.senderEpoch(),
+                null,
                 new Arrival.Former(
                         former,
                         OrderingKeys.declared(written),

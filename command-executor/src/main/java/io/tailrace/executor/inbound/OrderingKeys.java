@@ -27,7 +27,7 @@ final class OrderingKeys {
 
     /** @param custom gains the record's key, if the handler could not tell it from the result */
     @Nullable
-    String of(RecordFields fields, Map<String, String> custom) {
+    String of(RecordFields fields, Map<String, String> custom) throws UnreadableRecord {
         String key = inbound.key().isPresent() ? stated(fields) : byDefault(fields);
         String written = fields.key();
         if (written != null
@@ -43,13 +43,19 @@ final class OrderingKeys {
         return template.isPresent() && template.get().reads(header);
     }
 
-    private @Nullable String stated(RecordFields fields) {
+    private @Nullable String stated(RecordFields fields) throws UnreadableRecord {
         if (template.isEmpty()) {
             return null;
         }
         Optional<RecordTemplate.Filled> filled = template.get().fill(fields::findNonEmpty);
         if (filled.isPresent()) {
             return fitted(filled.get().text());
+        }
+        if (fields.envelope().key() != null) {
+            // Under any other key, a tombstone could overtake the records that it deletes.
+            throw new UnreadableRecord(
+                    "the record lacks a field for inbound.%s.key, which is %s; use {@key}, or give a default as in {field:default}"
+                            .formatted(inbound.name(), inbound.key().orElseThrow()));
         }
         warn("A record lacks a field of inbound.{}.key, and is ordered as without that setting: topic={}", fields);
         return byDefault(fields);

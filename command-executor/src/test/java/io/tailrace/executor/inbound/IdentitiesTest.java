@@ -165,6 +165,41 @@ class IdentitiesTest {
     }
 
     @Test
+    void anAnswerInTheTopicOfTheOwnEventIsKept() throws Exception {
+        sql(
+                "INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload) VALUES ('%s', 'sales.placed', 'k', '1')"
+                        .formatted(ID));
+        String own = EVENT + " ce_source=billing/billing";
+        sendTo(OWN, own, "1");
+        sendTo(OWN, own + " ce_type=sales.scored", "2");
+        assertThat(receive()).containsExactly("2");
+
+        sql("DELETE FROM tailrace.outbox");
+        assertThat(seekBack()).isEmpty();
+        assertThat(texts("SELECT event_name FROM tailrace.outbox")).containsExactly("sales.scored");
+    }
+
+    @Test
+    void aSendersRecoveryRepeatsItsEventEvenWithoutTheSecret() throws Exception {
+        send(EVENT + " ce_partitionkey=k tailrace-seq=1:5", "{\"card\":7}");
+        assertThat(receive()).hasSize(1);
+        send(EVENT + " ce_partitionkey=k tailrace-seq=2:0", "{\"card\":null}");
+        assertThat(receive()).isEmpty();
+        assertThat(seekBack()).isEmpty();
+
+        send(EVENT + " ce_partitionkey=k tailrace-seq=1:5", "{\"line\":2}");
+        assertThat(receive()).as("derived from the first record").hasSize(1);
+    }
+
+    @Test
+    void aDerivedRecordWhoseKeyEqualsAHeaderIsNoRepeat() throws Exception {
+        String headers = EVENT + " ce_partitionkey=k ce_userid=ada tailrace-seq=1:5";
+        sendTo("orders", "k", headers, "1");
+        sendTo("orders", "ada", headers, "1");
+        assertThat(receive()).containsExactly("1", "1");
+    }
+
+    @Test
     void aRowOfTheEarlierReleaseMatchesItsRepeatsAndNothingElse() throws Exception {
         send(EVENT, "{\"n\":1,\"card\":7}");
         assertThat(receive()).hasSize(1);
@@ -204,15 +239,41 @@ class IdentitiesTest {
     }
 
     @Test
+    void anErasedEventOfTheEarlierReleaseStaysErasedUnderANewSetting() throws Exception {
+        send(EVENT, "1");
+        assertThat(receive()).hasSize(1);
+        sql("INSERT INTO tailrace.erased_event (id) SELECT id FROM tailrace.outbox");
+        sql("DELETE FROM tailrace.inbound_record; DELETE FROM tailrace.outbox");
+
+        settings.put("event-id", "position");
+        assertThat(seekBack()).isEmpty();
+        assertThat(texts("SELECT payload FROM tailrace.outbox")).isEmpty();
+    }
+
+    @Test
+    void aRecordThatLacksItsStatedKeyDoesNotOvertakeUnderAnother() throws Exception {
+        settings.put("key", "article-{$.id}");
+        send("a=b", "{\"id\":7}", "{}");
+        assertThat(receive()).hasSize(2);
+        assertThat(events.values())
+                .filteredOn(ReceivedRow::isUnreadable)
+                .singleElement()
+                .satisfies(row -> assertThat(row.mark().cause().orElseThrow()).contains("inbound.shop.key"));
+
+        settings.put("key", "article-{@key}");
+        assertThat(seekBack()).containsExactly("{}");
+    }
+
+    @Test
     void aStatedKeyDecides() throws Exception {
-        for (String key : List.of("crm-{@key}", "{$.to.id}", "{absent}", "none")) {
+        for (String key : List.of("crm-{@key}", "{$.to.id}", "{absent:all}", "none")) {
             settings.put("key", key);
             send("a=b", "{\"to\":{\"id\":7}}");
             assertThat(receive()).hasSize(1);
         }
         assertThat(events.values())
                 .extracting(row -> String.valueOf(row.key()))
-                .containsExactly("crm-k", "7", "k", "null");
+                .containsExactly("crm-k", "7", "all", "null");
     }
 
     @Test
@@ -243,8 +304,12 @@ class IdentitiesTest {
         Stream.of(values).forEach(value -> sendTo("orders", headers, value));
     }
 
-    /** @param headers {@code name=value}, separated by blanks */
     private void sendTo(String topic, String headers, String value) {
+        sendTo(topic, "k", headers, value);
+    }
+
+    /** @param headers {@code name=value}, separated by blanks */
+    private void sendTo(String topic, String key, String headers, String value) {
         RecordHeaders all = new RecordHeaders();
         for (String header : ("ce_type=sales.placed " + headers).split(" ", -1)) {
             all.add(header.split("=", 2)[0], Bytes.utf8(header.split("=", 2)[1]).array());
@@ -257,7 +322,7 @@ class IdentitiesTest {
                 TimestampType.CREATE_TIME,
                 0,
                 0,
-                Bytes.utf8("k").array(),
+                Bytes.utf8(key).array(),
                 Bytes.utf8(value).array(),
                 all,
                 Optional.empty()));
@@ -296,7 +361,7 @@ class IdentitiesTest {
         BatchWriter writer = new BatchWriter(connection, new InboundTable(connection, TableNames.DEFAULT), config);
         for (ReceivedRow row : writer.store(batch).rows()) {
             if (events.putIfAbsent(row.id(), row) == null) {
-                payloads.add(Objects.requireNonNull(row.payload()).utf8());
+                payloads.add(Objects.requireNonNullElse(row.payload(), Bytes.utf8("")).utf8());
             }
         }
         return payloads;

@@ -13,7 +13,9 @@ CREATE TABLE ${schema}.inbound_record (
     topic       text NOT NULL,
     event_name  text NOT NULL,
     -- stored, shared, repeated, merged or own. The last three were dropped.
-    outcome     text NOT NULL
+    outcome     text NOT NULL,
+    -- The epoch of a Tailrace sender, which changes when the sender publishes its outbox again.
+    sender_epoch integer
 );
 
 CREATE INDEX ON ${schema}.inbound_record (sender_id, ordinal) WHERE sender_id IS NOT NULL AND outcome IN ('stored', 'shared');
