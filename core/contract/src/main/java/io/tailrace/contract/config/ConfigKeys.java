@@ -182,7 +182,7 @@ public final class ConfigKeys {
             "topics.max-message-bytes",
             ValueType.SIZE.between(64L << 10, 64L << 20),
             1L << 20,
-            "The size of the largest record, with its key and headers. A larger event becomes a dead letter."
+            "The maximum message size of a record, with its key and headers. A larger event becomes a dead letter."
                     + " Topics whose records gain headers, such as retry, redelivery and dead letter topics, take 64KiB"
                     + " more.");
     static final ConfigKey<Duration> RAW_RETENTION = key(
@@ -414,23 +414,23 @@ public final class ConfigKeys {
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
             Duration.ofSeconds(10),
             "How long to wait for the status of the response. A request that takes longer uses an attempt,"
-                    + " although the receiver may have acted on it.");
+                    + " although the endpoint may have acted on it.");
     static final ConfigKey<Duration> WEBHOOK_CONNECT_TIMEOUT = key(
             "executor.webhooks.*.connect-timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofMinutes(1)),
             Duration.ofSeconds(5),
-            "How long to wait for a connection. Without one, the receiver counts as unavailable, and the"
+            "How long to wait for a connection. Without one, the endpoint counts as unavailable, and the"
                     + " row waits without using an attempt.");
     static final ConfigKey<Duration> WEBHOOK_RETRY_AFTER = key(
             "executor.webhooks.*.retry-after",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
             Duration.ofSeconds(10),
-            "How long a row waits when the receiver is unavailable and sends no `Retry-After` header.");
+            "How long a row waits when the endpoint is unavailable and sends no `Retry-After` header.");
     static final ConfigKey<Boolean> WEBHOOK_ALLOW_PRIVATE = key(
             "executor.webhooks.*.allow-private",
             ValueType.BOOLEAN,
             false,
-            "Whether the receiver may have a private, loopback or other address that is not public. Turn it"
+            "Whether the endpoint may have a private, loopback or other address that is not public. Turn it"
                     + " on for a service in your own network, or its rows are rejected.");
     static final ConfigKey<String> WEBHOOK_HEADERS = secret(
             "executor.webhooks.*.headers.*",
@@ -446,14 +446,14 @@ public final class ConfigKeys {
             "executor.webhooks.*.send-origin",
             ValueType.BOOLEAN,
             "that of `allow-private`",
-            "Whether a request tells the row's tenant, user, roles, cause, key and own headers. Leave it off for a"
-                    + " receiver that belongs to somebody else.");
+            "Whether a request tells the row's tenant, user, roles, cause, key and own headers. Leave it off for an"
+                    + " endpoint that belongs to somebody else.");
     static final ConfigKey<ServerErrors> WEBHOOK_SERVER_ERRORS = key(
             "executor.webhooks.*.server-errors",
             ValueType.oneOf(ServerErrors.class),
             ServerErrors.FAIL,
             "What HTTP 500 and similar answers mean. With `fail` the job has run and failed, and uses an attempt."
-                    + " With `wait` the row waits as for 502, which suits a receiver that answers 500 while it is down.");
+                    + " With `wait` the row waits as for 502, which suits an endpoint that answers 500 while it is down.");
 
     static final ConfigKey<String> SUBSCRIPTION_EVENTS = optional(
             "subscriptions.*.events",

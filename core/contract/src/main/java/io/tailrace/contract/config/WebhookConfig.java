@@ -12,8 +12,8 @@ import java.util.Objects;
  * @param url an http or https URL; secret because it may contain a token
  * @param timeout time limit from sending the request to receiving the response status
  * @param connectTimeout time limit for connecting
- * @param retryAfter the delay if the receiver is unavailable and sends no {@code Retry-After}
- * @param allowPrivate whether the receiver may have a non-public address
+ * @param retryAfter the delay if the endpoint is unavailable and sends no {@code Retry-After}
+ * @param allowPrivate whether the endpoint may have a non-public address
  * @param headers sent with each request
  */
 public record WebhookConfig(

@@ -31,7 +31,7 @@ public record WebhookSettings(
     public enum ServerErrors {
         /** The job has run and failed. */
         FAIL,
-        /** The receiver may be down. */
+        /** The endpoint may be down. */
         WAIT
     }
 
