@@ -134,7 +134,8 @@ final class SeekVerb extends Verb.OnOneSource {
         long kept = moves.stream().mapToLong(Move::kept).sum();
         if (to instanceof SeekTarget.Group && kept > 0) {
             err().println(("received: this service already has %s that the group has read. A subscription that you"
-                            + " add now handles those events again, unless it has from: latest")
+                            + " add now handles those events again. With from: latest it skips them, but also all later"
+                            + " events that are received before its first start")
                     .formatted(Plural.of(kept, "offset")));
         }
     }

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param senderId derived from the sender's source and id; null if only the position identifies the record
  * @param digest of the content, which is equal in a true repeat
  * @param senderEpoch that of the header {@code tailrace-seq}; null if no Tailrace sender has written one
- * @param ownEvent the event that the record claims to be, if the service's own routes lead to the record's topic
  */
 public record Arrival(
         ReceivedRow row,
@@ -22,7 +21,6 @@ public record Arrival(
         @Nullable UUID senderId,
         UUID digest,
         @Nullable Integer senderEpoch,
-        @Nullable OwnEvent ownEvent,
         Former former) {
 
     /** What identifies the record, or why it gives no event. */
@@ -41,9 +39,6 @@ public record Arrival(
         OWN
     }
 
-    /** The id and name in the headers of a record that has the service's own source. */
-    public record OwnEvent(UUID id, String name) {}
-
     /**
      * The record as release 0.4 stores it. That release keeps no {@code inbound_record}, and may still run beside this one.
      *
@@ -53,15 +48,11 @@ public record Arrival(
             Received mark, @Nullable String key, @Nullable String tenant, long timestampMillis) {}
 
     static Arrival withoutEvent(ReceivedRow standIn, Kind kind, UUID position) {
-        return new Arrival(standIn, kind, position, null, position, null, null, new Former(standIn.mark(), null, null, 0));
+        return new Arrival(standIn, kind, position, null, position, null, new Former(standIn.mark(), null, null, 0));
     }
 
     Arrival withRow(ReceivedRow changed) {
-        return new Arrival(changed, kind, position, senderId, digest, senderEpoch, ownEvent, former);
-    }
-
-    Arrival claiming(OwnEvent event) {
-        return new Arrival(row, kind, position, senderId, digest, senderEpoch, event, former);
+        return new Arrival(changed, kind, position, senderId, digest, senderEpoch, former);
     }
 
     String topic() {

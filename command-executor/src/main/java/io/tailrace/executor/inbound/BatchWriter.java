@@ -1,5 +1,7 @@
 package io.tailrace.executor.inbound;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import java.util.UUID;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Received;
@@ -51,6 +53,16 @@ final class BatchWriter {
         this.config = config;
         InboundConfig.of(config)
                 .forEach(inbound -> inbound.topics().forEach(topic -> inboundOfTopic.put(topic, inbound.name())));
+    }
+
+    /** Returns the positions of the {@linkplain Answers answers} among the records of one topic. */
+    Set<UUID> answersAmong(List<ConsumerRecord<byte[], byte[]>> polled, InboundDecoder decoder, String topicId)
+            throws SQLException {
+        return Answers.among(
+                polled.stream()
+                        .flatMap(record -> decoder.candidate(record, topicId).stream())
+                        .toList(),
+                records);
     }
 
     /** Returns the inserted rows, which lack the repeats; empty if a position was stale. */

@@ -84,13 +84,13 @@ final class Identities {
     private void identify(Arrival arrival) throws SQLException {
         Decision known = earlier.at(arrival.position());
         boolean wasStored = known != null && known.outcome().isStored();
-        if (arrival.kind() == Kind.OWN || (!wasStored && isOwn(arrival, known))) {
-            if (!wasStored) {
-                note(arrival, arrival.position(), 0, InboundOutcome.OWN);
-            }
-        } else if (arrival.kind() == Kind.UNREADABLE) {
+        if (arrival.kind() == Kind.UNREADABLE) {
             if (earlier.rows(arrival.row().id()).isEmpty()) {
                 insert(arrival.row());
+            }
+        } else if (arrival.kind() == Kind.OWN || isCopyOfOwn(arrival, known)) {
+            if (!wasStored) {
+                note(arrival, arrival.position(), 0, InboundOutcome.OWN);
             }
         } else if (known != null && wasStored) {
             storeAgain(arrival, known.eventId(), known.outcome());
@@ -283,26 +283,17 @@ final class Identities {
     }
 
     private Optional<UUID> ownIdIn(Arrival arrival) {
-        if (arrival.ownEvent() != null) {
-            return Optional.of(arrival.ownEvent().id());
-        }
         Received mark = arrival.row().mark();
         return mark.source().equals(ownSource) && RowIds.isUuid(mark.id())
                 ? Optional.of(UUID.fromString(mark.id()))
                 : Optional.empty();
     }
 
-    /** Whether the router has written the record, or a mirror has brought an own event back unchanged. */
-    private boolean isOwn(Arrival arrival, @Nullable Decision known) throws SQLException {
+    /** Whether a mirror has brought an own event back unchanged. */
+    private boolean isCopyOfOwn(Arrival arrival, @Nullable Decision known) throws SQLException {
         Optional<UUID> id = ownIdIn(arrival);
         if (id.isEmpty()) {
             return false;
-        }
-        Arrival.OwnEvent claimed = arrival.ownEvent();
-        if (claimed != null) {
-            // An answer has the id of the event, and a name of its own. An event of emit has no row to compare.
-            List<OutboxRow> own = earlier.rows(id.get());
-            return own.isEmpty() || own.stream().anyMatch(row -> row.name().equals(claimed.name()));
         }
         for (OutboxRow own : earlier.rows(id.get())) {
             if (hasContent(

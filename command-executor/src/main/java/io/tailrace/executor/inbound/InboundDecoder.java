@@ -1,5 +1,6 @@
 package io.tailrace.executor.inbound;
 
+import java.util.Set;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RecordTemplate;
 import io.tailrace.contract.config.RoutesConfig;
@@ -95,20 +96,21 @@ public final class InboundDecoder {
      * @throws RegistryUnavailableException if the record must be tried again later
      */
     public Arrival decode(ConsumerRecord<byte[], byte[]> record, String topicId) throws RegistryUnavailableException {
+        return decode(record, topicId, Set.of());
+    }
+
+    /** @param answers the positions of those {@linkplain #candidate candidates} that are not the service's own events */
+    Arrival decode(ConsumerRecord<byte[], byte[]> record, String topicId, Set<UUID> answers)
+            throws RegistryUnavailableException {
         UUID position = RowIds.ofPosition(topicId, record);
-        Optional<Arrival.OwnEvent> claimed = Optional.empty();
-        Arrival arrival;
         try {
             Envelope written = withIdInValue(record, Envelope.of(record));
-            if (isCopyOfReceived(written)) {
-                return withoutEvent(record, position, Kind.OWN, "");
-            }
-            claimed = ownEventIn(written, record.topic());
-            arrival = arrivalOf(record, written, position);
+            boolean isOwn = isCopyOfReceived(written)
+                    || (!answers.contains(position) && candidate(record, topicId).isPresent());
+            return isOwn ? withoutEvent(record, position, Kind.OWN, "") : arrivalOf(record, written, position);
         } catch (UnreadableRecord unreadable) {
-            arrival = withoutEvent(record, position, Kind.UNREADABLE, String.valueOf(unreadable.getMessage()));
+            return withoutEvent(record, position, Kind.UNREADABLE, String.valueOf(unreadable.getMessage()));
         }
-        return claimed.map(arrival::claiming).orElse(arrival);
     }
 
     private Arrival withoutEvent(ConsumerRecord<byte[], byte[]> record, UUID position, Kind kind, String cause) {
@@ -126,28 +128,31 @@ public final class InboundDecoder {
     private boolean isCopyOfReceived(Envelope envelope) {
         return Received.read(envelope.get(HeaderName.CE_ID), envelope.attributes().get(Received.HEADER))
                         .isPresent()
-                && (hasOwnSource(envelope) || envelope.get(HeaderName.DESTINATION) != null);
+                && (ownSource.equals(envelope.get(HeaderName.CE_SOURCE)) || envelope.get(HeaderName.DESTINATION) != null);
     }
 
-    private boolean hasOwnSource(Envelope envelope) {
-        return ownSource.equals(envelope.get(HeaderName.CE_SOURCE));
-    }
-
-    /** The own source alone proves nothing, because a stream processor copies it to its answers. */
-    private Optional<Arrival.OwnEvent> ownEventIn(Envelope envelope, String topic) {
-        String id = envelope.get(HeaderName.CE_ID);
-        String type = envelope.get(HeaderName.CE_TYPE);
-        if (!hasOwnSource(envelope)
-                || id == null
-                || !RowIds.isUuid(id)
-                || type == null
-                || RowName.event(type).name().isEmpty()) {
+    /** Returns empty unless the record has the service's own source, and its routes lead to the record's topic. */
+    Optional<Answers.Candidate> candidate(ConsumerRecord<byte[], byte[]> record, String topicId) {
+        if (!ownSource.equals(textOf(record, HeaderName.CE_SOURCE))) {
             return Optional.empty();
         }
-        SubscribedTopics destinations = ownTopics.get(new RoutedName(type, routes.get()), this::destinationsOf);
-        return destinations.isRoutedTo(topic)
-                ? Optional.of(new Arrival.OwnEvent(UUID.fromString(id), type))
+        String id = textOf(record, HeaderName.CE_ID);
+        String type = textOf(record, HeaderName.CE_TYPE);
+        boolean mayBeOwn = RowIds.isUuid(id)
+                && RowName.event(type).name().isPresent()
+                && ownTopics
+                        .get(new RoutedName(type, routes.get()), this::destinationsOf)
+                        .isRoutedTo(record.topic());
+        return mayBeOwn
+                ? Optional.of(new Answers.Candidate(RowIds.ofPosition(topicId, record), UUID.fromString(id), type))
                 : Optional.empty();
+    }
+
+    private static String textOf(ConsumerRecord<byte[], byte[]> record, HeaderName name) {
+        Header header = record.headers().lastHeader(name.key());
+        return header == null || header.value() == null
+                ? ""
+                : Bytes.of(header.value()).utf8();
     }
 
     private SubscribedTopics destinationsOf(RoutedName event) {
@@ -191,7 +196,6 @@ public final class InboundDecoder {
                 identity.id().isEmpty() ? null : RowIds.ofSender(mark.source(), identity.id()),
                 ContentDigest.of(fields, type.values(), keys::reads, row.isJson()),
                 written.senderEpoch(),
-                null,
                 new Arrival.Former(
                         former,
                         OrderingKeys.declared(written),

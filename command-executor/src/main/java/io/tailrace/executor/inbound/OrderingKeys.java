@@ -51,7 +51,7 @@ final class OrderingKeys {
         if (filled.isPresent()) {
             return fitted(filled.get().text());
         }
-        if (fields.envelope().key() != null) {
+        if (hasKeyOfEntity(fields)) {
             // Under any other key, a tombstone could overtake the records that it deletes.
             throw new UnreadableRecord(
                     "the record lacks a field for inbound.%s.key, which is %s; use {@key}, or give a default as in {field:default}"
@@ -59,6 +59,13 @@ final class OrderingKeys {
         }
         warn("A record lacks a field of inbound.{}.key, and is ordered as without that setting: topic={}", fields);
         return byDefault(fields);
+    }
+
+    /** The router gives a record key also to an event that was published without an ordering key. */
+    private static boolean hasKeyOfEntity(RecordFields fields) {
+        Envelope envelope = fields.envelope();
+        return fields.findNonEmpty(RecordTemplate.KEY) != null
+                && !(envelope.hasRoutedKey() && envelope.get(HeaderName.CE_PARTITIONKEY) == null);
     }
 
     private @Nullable String byDefault(RecordFields fields) {

@@ -1,5 +1,6 @@
 package io.tailrace.executor.inbound;
 
+import java.util.UUID;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
@@ -272,16 +273,17 @@ final class ReceiverSession implements AutoCloseable {
 
     /** Adds the records' rows to the batch. Returns the position at which it had to stop; empty if it took all. */
     private Optional<Position> decode(
-            List<ConsumerRecord<byte[], byte[]>> records, TopicPartition partition, Batch batch) {
+            List<ConsumerRecord<byte[], byte[]>> records, TopicPartition partition, Batch batch) throws SQLException {
         Position stored = position(partition);
         InboundDecoder decoder = Objects.requireNonNull(decoders.get(partition.topic()));
+        Set<UUID> answers = writer.answersAmong(records, decoder, stored.topicId());
         int done = 0;
         try {
             for (; done < records.size() && !batch.isFull(); done++) {
                 ConsumerRecord<byte[], byte[]> record = records.get(done);
                 status.watch.begin(() -> "topic=%s partition=%d offset=%d"
                         .formatted(record.topic(), record.partition(), record.offset()));
-                Arrival arrival = decoder.decode(record, stored.topicId());
+                Arrival arrival = decoder.decode(record, stored.topicId(), answers);
                 batch.add(
                         beginnings.isHistory(record)
                                 ? arrival.withRow(arrival.row().asHistory().fitted())

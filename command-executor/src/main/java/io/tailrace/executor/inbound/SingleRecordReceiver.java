@@ -1,5 +1,7 @@
 package io.tailrace.executor.inbound;
 
+import java.util.Set;
+import java.util.UUID;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -42,7 +44,8 @@ public final class SingleRecordReceiver {
         BatchWriter writer = new BatchWriter(
                 connection, new InboundTable(connection, config.source().tables()), config);
         try {
-            return writer.store(List.of(decoder.decode(record, topicId))).rows();
+            Set<UUID> answers = writer.answersAmong(List.of(record), decoder, topicId);
+            return writer.store(List.of(decoder.decode(record, topicId, answers))).rows();
         } catch (RegistryUnavailableException e) {
             throw new IllegalStateException("the decoder waits for a registry, although it was given none", e);
         }

@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.config.SubscriptionConfig;
+import java.util.Optional;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -25,12 +27,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Bundles the table, handlers and settings that a worker needs to run commands, or one subscription's events.
  *
+ * @param subscription empty for commands, and where no configuration has it
  * @param clock used for snoozes
  * @param jitter uniform in [0, 1)
  */
 public record Channel(
         RowTable table,
         ChannelHandlers handlers,
+        Optional<SubscriptionConfig> subscription,
         ExecutorConfig config,
         SourceConfig source,
         OutboxMode outboxMode,
@@ -46,8 +50,11 @@ public record Channel(
         Duration limit = transactionLimit(config.executor());
         RowTable table = tableOf(handlers, source.tables(), limit);
         Secrets secrets = config.redact().secrets();
+        Optional<SubscriptionConfig> subscription = config.subscriptions().stream()
+                .filter(each -> each.name().equals(handlers.channel()))
+                .findFirst();
         return new Channel(
-                table, handlers, config.executor(), source, config.outbox().mode(), secrets, clock, jitter);
+                table, handlers, subscription, config.executor(), source, config.outbox().mode(), secrets, clock, jitter);
     }
 
     private static RowTable tableOf(ChannelHandlers handlers, TableNames names, Duration limit) {

@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import java.util.Optional;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
@@ -37,9 +39,17 @@ final class RereadEvents {
                 .map(OutboxReader.OutboxEntry::content)
                 .filter(stored -> isWholeCorrection(claim.id(), stored, channel))
                 .map(stored -> withContent(claim, stored))
-                .filter(corrected -> corrected.name().equals(row.name())
-                        || channel.handlers().findHandler(corrected).isPresent())
+                .filter(corrected -> corrected.name().equals(row.name()) || isTaken(corrected, channel))
                 .orElse(claim);
+    }
+
+    /** A webhook is the handler of any name, so the subscription's patterns count too. */
+    private static boolean isTaken(Claim claim, Channel channel) {
+        EventContent event = claim.request().requireEvent();
+        Optional<RowName> name = RowName.event(event.name()).name();
+        return name.isPresent()
+                && channel.handlers().findHandler(claim).isPresent()
+                && channel.subscription().stream().allMatch(own -> own.takes(name.get(), event.version()));
     }
 
     private static Claim withContent(Claim claim, EventContent stored) {

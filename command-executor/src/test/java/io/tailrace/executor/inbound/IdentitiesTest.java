@@ -180,6 +180,21 @@ class IdentitiesTest {
     }
 
     @Test
+    void anEmittedEventWithTheIdOfAReceivedOneIsNoAnswer() throws Exception {
+        send(EVENT, "1");
+        assertThat(receive()).hasSize(1);
+        sendTo(OWN, EVENT + " ce_source=billing/billing ce_type=sales.billed", "2");
+        assertThat(receive()).isEmpty();
+    }
+
+    @Test
+    void anEventThatWasPublishedWithoutAKeyNeedsNoStatedKey() throws Exception {
+        settings.put("key", "{ce_partitionkey}");
+        sendTo("orders", ID, EVENT + " tailrace-seq=1:5", "1");
+        assertThat(receive()).containsExactly("1");
+    }
+
+    @Test
     void aSendersRecoveryRepeatsItsEventEvenWithoutTheSecret() throws Exception {
         send(EVENT + " ce_partitionkey=k tailrace-seq=1:5", "{\"card\":7}");
         assertThat(receive()).hasSize(1);
@@ -346,19 +361,18 @@ class IdentitiesTest {
                 Map.of("scrub", "on-done", "events", Map.of("*", List.of("card"))),
                 "inbound",
                 Map.of("shop", settings, "big", Map.of("topics", "big-orders", "event-name", "big.{ce_type}"))));
+        BatchWriter writer = new BatchWriter(connection, new InboundTable(connection, TableNames.DEFAULT), config);
         List<Arrival> batch = new ArrayList<>();
         for (; next < sent.size(); next++) {
-            InboundConfig inbound =
-                    InboundConfig.of(config).get(sent.get(next).topic().equals("big-orders") ? 0 : 1);
-            batch.add(new InboundDecoder(
-                            inbound,
-                            config,
-                            config.router()::routes,
-                            (framed, label, from) -> Decoded.unreadable("no registry"))
-                    .decode(sent.get(next), "topic-id"));
+            ConsumerRecord<byte[], byte[]> record = sent.get(next);
+            InboundDecoder decoder = new InboundDecoder(
+                    InboundConfig.of(config).get(record.topic().equals("big-orders") ? 0 : 1),
+                    config,
+                    config.router()::routes,
+                    (framed, label, from) -> Decoded.unreadable("no registry"));
+            batch.add(decoder.decode(record, "topic-id", writer.answersAmong(List.of(record), decoder, "topic-id")));
         }
         List<String> payloads = new ArrayList<>();
-        BatchWriter writer = new BatchWriter(connection, new InboundTable(connection, TableNames.DEFAULT), config);
         for (ReceivedRow row : writer.store(batch).rows()) {
             if (events.putIfAbsent(row.id(), row) == null) {
                 payloads.add(Objects.requireNonNullElse(row.payload(), Bytes.utf8("")).utf8());

@@ -148,6 +148,7 @@ final class TestRowRunner {
                         ? new CommandTable(tables, TRANSACTION_TIMEOUT)
                         : new InboxTable(row.channel(), tables, TRANSACTION_TIMEOUT),
                 new ChannelHandlers(row.channel(), handlers),
+                Optional.empty(),
                 subscriptions.settingsOf(row.channel(), executor),
                 source,
                 OutboxMode.TABLE,

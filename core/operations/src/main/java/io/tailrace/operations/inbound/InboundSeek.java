@@ -212,9 +212,10 @@ public final class InboundSeek {
             }
             if (request.isTakeover() && hasReceived && move.skipped() > 0) {
                 throw new StartRefused(
-                        ("The group is ahead of the receiver in %s, so this service's subscriptions would miss %s. Let the"
-                                        + " executors receive them, and repeat this. If no subscription needs them, stop the executors,"
-                                        + " seek to latest, and repeat this with --accept-repeats")
+                        ("The group is ahead of the receiver in %s, so this service's subscriptions would miss %s. If the"
+                                        + " group has done their work, as after a rollback, stop the executors, seek to latest, and"
+                                        + " repeat this with --accept-repeats. If the group is another listener, stop the executors"
+                                        + " only once they have received as far as the group has read")
                                 .formatted(partition, Plural.of(move.skipped(), "offset")));
             }
             moves.add(move);
