@@ -126,12 +126,14 @@ final class ContractLoader {
                 .filter(name -> name.serves(format) && texts.containsKey(name.path()))
                 .forEach(name -> served.put(name.path(), texts.getOrDefault(name.path(), "")));
         Map<String, String> files = Collections.unmodifiableMap(served);
+        List<RowName> events =
+                contracts.stream().flatMap(name -> name.event().stream()).toList();
         List<Contract> compiled = new ArrayList<>();
         for (FileName name : contracts) {
             String file = name.path();
             try {
                 if (format.equals(name.format()) && files.containsKey(file)) {
-                    compiled.add(compile(format, file, name.event().orElseThrow(), files));
+                    compiled.add(compile(format, file, name.event().orElseThrow(), files, events));
                 }
             } catch (InvalidContractException e) {
                 e.problems()
@@ -146,12 +148,12 @@ final class ContractLoader {
         return compiled;
     }
 
-    private static Contract compile(Format format, String file, RowName event, Map<String, String> files)
+    private static Contract compile(Format format, String file, RowName event, Map<String, String> files, List<RowName> events)
             throws InvalidContractException {
         if (files.getOrDefault(file, "").isBlank()) {
             throw new InvalidContractException("the file is empty; write the event's schema into it");
         }
-        Compiled compiled = format.compile(file, files, event.unversioned());
+        Compiled compiled = format.compile(file, files, event.unversioned(), events);
         if (size(compiled.source(), new HashSet<>()) > Limits.SCHEMA_BYTES) {
             throw new InvalidContractException(FileText.tooLarge("the schema with the files that it refers to"));
         }

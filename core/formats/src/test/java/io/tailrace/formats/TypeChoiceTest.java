@@ -57,6 +57,8 @@ class TypeChoiceTest {
             message PaidEvent { Paid a = 1; } message Paid {}                          | Paid           | false
             message AddedV2 {} message PaidV1 {} message PaidV2 {}                     | PaidV2         | false
             message A {} message SalesPaidEvent {} message Unpaid {}                   | SalesPaidEvent | false
+            message Sale { Undo.E a = 1; } message Undo { E b = 1; enum E { NEW = 0; } } | Sale         | true
+            message PaidEvent { int32 a = 1; } message Paid { int32 a = 1; }           | Paid           | true
             message Sale {} message Refund {}                                          | Sale           | true
             message Line {} message Sale { Line a = 1; }                               | Line           | true
             message Sale {} message PaidEvent { Sale a = 1; }                          | Sale           | true
@@ -85,6 +87,74 @@ class TypeChoiceTest {
             assertThat(contract.doubt().orElse("")).contains("shop.OrderPlacedEvent, shop.OrderCancelledEvent");
             assertThat(contract.secretPaths()).containsExactly("$.\"iban\"");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            message Paid {} message PaidV2 {}                  | Paid      | true
+            message PaidEvent {} message PaidEventV2 {}        | PaidEvent | true
+            message A {} message PaidV2 {}                     | A         | true
+            message PaidV2 {} message PaidV3 {}                | PaidV3    | false
+            message PaidV1 {} message Paid {} message PaidV4 {} | Paid     | false
+            """)
+    void anEarlierVersionsTypeMayStillBeMeant(String messages, String chosen, boolean isInDoubt) throws Exception {
+        Contract contract = load("sales.paid.v3.proto", PROTO3 + messages).all().get(0);
+
+        assertThat(contract.recordName()).isEqualTo("shop." + chosen);
+        assertThat(contract.doubt().isPresent()).isEqualTo(isInDoubt);
+    }
+
+    @Test
+    void aSuffixedRivalKeepsItsSecretsAndStopsNoProcess() throws Exception {
+        String text = EVENTS + "message OrderCancelled { string order_id = 1; }";
+
+        assertThat(load("sales.order-cancelled.v1.proto", text, "billing.order-cancelled.v1.proto", text)
+                        .all())
+                .allSatisfy(each -> assertInDoubt(each, "shop.OrderCancelled"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            proto | message Undone { string id = 1; Created of = 2; } message Created { string id = 1; IBAN }
+            proto | message Undone { PlacedEvent of = 1; } message PlacedEvent { string id = 1; IBAN }
+            avsc  | [{'type':'record','name':'shop.Created','fields':[IBAN]},{'type':'record','name':'shop.Undone','fields':[{'name':'of','type':'Created'}]}]
+            """)
+    void aTypeThatIsNamedLikeAnotherEventIsInDoubt(String ending, String types) throws Exception {
+        String text = ending.equals("proto")
+                ? PROTO3 + types.replace("IBAN", "string iban = 2 [debug_redact = true];")
+                : types.replace("IBAN", "{'name':'iban','type':'string','x-secret':true}");
+
+        List<Contract> both = load("sales.placed.v1." + ending, text, "sales.undone.v1." + ending, text)
+                .all();
+
+        assertInDoubt(both.get(0), "shop.Undone");
+        assertThat(both.get(1).doubt()).isEmpty();
+        assertThat(load("sales.placed.v1." + ending, text).doubts()).isEmpty();
+    }
+
+    @Test
+    void anImportedMessageWithTheEventsNameRivalsTheFilesOwn() throws Exception {
+        String meta = "message Meta { string order_id = 1; }";
+
+        assertInDoubt(importing(meta), "Meta");
+        assertThat(importing(meta + " // tailrace:message Meta").doubt()).isEmpty();
+        assertThat(importing("message Envelope { shop.OrderCancelledEvent data = 1; }")
+                        .doubt())
+                .isEmpty();
+        assertThat(importing("message OrderCancelled {}").doubt()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            {'$ref':'shop/e.json'}                      | true
+            {'allOf':[{'$ref':'shop/e.json'}]}          | true
+            {'$ref':'shop/e.json','required':['a']}     | false
+            {'$ref':'#/$defs/B','$defs':{'B':{}}}       | false
+            """)
+    void aReferenceToAFileOfDefinitionsIsInDoubt(String text, boolean isInDoubt) throws Exception {
+        Contracts loaded = load("sales.paid.v1.schema.json", text, "shop/e.json", "{'$defs':{'A':{}}}");
+
+        assertThat(loaded.doubts()).hasSize(isInDoubt ? 1 : 0).allMatch(each -> each.endsWith("shop/e.json#/$defs/A"));
     }
 
     @Test
@@ -159,5 +229,18 @@ class TypeChoiceTest {
                 .singleElement()
                 .asString()
                 .contains(problem);
+    }
+
+    private static Contract importing(String text) throws Exception {
+        String file = "syntax = 'proto3'; import 'shop/events.proto'; " + text;
+        return load("sales.order-cancelled.v1.proto", file, "shop/events.proto", EVENTS)
+                .all()
+                .get(0);
+    }
+
+    private static void assertInDoubt(Contract contract, String assumed) {
+        assertThat(contract.recordName()).isEqualTo(assumed);
+        assertThat(contract.doubt()).isPresent();
+        assertThat(contract.secretPaths()).contains("$.\"iban\"");
     }
 }

@@ -62,6 +62,24 @@ class UnionWrapperTest {
     }
 
     @Test
+    void withRoundingTheDigitsOfATimeChooseNoRecord() throws Exception {
+        String time = "{'type':'long','logicalType':'timestamp-%s'}";
+        String union = union(time.formatted("micros"), time.formatted("millis"));
+        Contract contract = avroField(union).rounding();
+        Contract nested = avroField("[{'type':'record','name':'A','fields':[{'name':'b','type':" + union
+                        + "}]},{'type':'record','name':'B','fields':[]}]")
+                .rounding();
+        String value = "{'by':'2026-01-31T12:00:00.123456Z'}";
+
+        assertThat(check(contract, "{'a':" + value + "}")).endsWith("a wrapper such as {'shop.Rejected': ...}");
+        assertThat(check(nested, "{'a':{'b':" + value + "}}")).isNotEmpty();
+        assertThat(roundTrip(contract, "{'a':{'Rejected':" + value + "}}"))
+                .isEqualTo("{'a':{'shop.Rejected':{'by':'2026-01-31T12:00:00.123Z'}}}");
+        assertThat(roundTrip(outcome("'long'", "'string'").rounding(), "{'a':{'by':'5'}}"))
+                .isEqualTo("{'a':{'by':'5'}}");
+    }
+
+    @Test
     void enumsThatShareASymbolAreWrappedToo() throws Exception {
         Contract contract =
                 avroField("[{'type':'enum','name':'E','symbols':['A']},{'type':'enum','name':'F','symbols':['A']}]");

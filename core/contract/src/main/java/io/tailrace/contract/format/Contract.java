@@ -21,6 +21,11 @@ public interface Contract {
     /** Equal for schemas that differ only in layout and documentation. Records carry it, so no release may change it. */
     String fingerprint();
 
+    /** Unlike the fingerprint, it changes with anything in the files, such as a tag that selects a registry's rule. */
+    default String sourceHash() {
+        return fingerprint();
+    }
+
     /** The {@code content-type} of an encoded record. */
     String contentType();
 

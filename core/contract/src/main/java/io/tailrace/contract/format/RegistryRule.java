@@ -20,8 +20,9 @@ public record RegistryRule(String name, String type, boolean changesPayload) {
         return changing.isEmpty()
                 ? Optional.empty()
                 : Optional.of("the registry wants the payload encrypted or changed by " + describe(changing)
-                        + ", which Tailrace cannot do: register the schema again with that rule disabled, or route the"
-                        + " event to another topic");
+                        + ", which Tailrace cannot do: publish a version of the event without the fields that the rule"
+                        + " selects, or send it with a client that applies rules; if those fields belong to other"
+                        + " events, give this one a schema of its own");
     }
 
     /** Names the rules in one line; empty if there are none. */

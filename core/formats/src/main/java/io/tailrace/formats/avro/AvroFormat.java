@@ -2,6 +2,7 @@ package io.tailrace.formats.avro;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tailrace.contract.format.InvalidContractException;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.formats.schema.Compiled;
 import io.tailrace.formats.schema.Format;
 import io.tailrace.formats.schema.TypeChoice;
@@ -36,12 +37,18 @@ public final class AvroFormat implements Format {
 
     @Override
     public Compiled compile(String root, Map<String, String> files, String event) throws InvalidContractException {
+        return compile(root, files, event, List.of());
+    }
+
+    @Override
+    public Compiled compile(String root, Map<String, String> files, String event, List<RowName> events)
+            throws InvalidContractException {
         AvroFiles parsed = new AvroFiles(root, files);
         boolean isContract = !event.isEmpty();
         List<ListedRecord> records = isContract ? ListedRecord.lastFirst(parsed) : List.of();
         return records.isEmpty()
                 ? compileType(parsed, parsed.rootJson(), isContract)
-                : new TypeChoice(root, event).compile(records, FIX);
+                : new TypeChoice(root, event, events).compile(records, List.of(), FIX);
     }
 
     /** A registry's schema is only read with, so it need not pass the checks that protect a contract's author. */

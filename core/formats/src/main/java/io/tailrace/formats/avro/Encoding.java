@@ -20,6 +20,7 @@ final class Encoding {
 
     private final Walk walk = new Walk();
     private final boolean hasSecrets;
+    private final boolean hasRoundingSetting;
     private byte[] buffer;
     private int size;
     private int steps;
@@ -50,6 +51,12 @@ final class Encoding {
         this.buffer = new byte[expectedSize];
         this.hasSecrets = hasSecrets;
         this.tolerance = tolerance;
+        this.hasRoundingSetting = tolerance == Tolerance.ROUNDING;
+    }
+
+    /** Unlike {@link #rounds}, it is also true within a try that has a lower tolerance. */
+    boolean hasRoundingSetting() {
+        return hasRoundingSetting;
     }
 
     boolean tolerates(Tolerance level) {

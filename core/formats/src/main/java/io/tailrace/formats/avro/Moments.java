@@ -58,7 +58,9 @@ final class Moments {
                     (value, out) -> writeDuration(value.textValue(), out),
                     Moments::readDuration)
             .orElse((value, out) -> {
-                String text = Spellings.isoDuration(value.asText());
+                String text = value.isNumber() && Spellings.isSeconds(value.decimalValue())
+                        ? "PT" + value.decimalValue().stripTrailingZeros().toPlainString() + "S"
+                        : Spellings.isoDuration(value.asText());
                 return writeDuration(
                         out.rounds() ? BELOW_MILLISECONDS.matcher(text).replaceFirst("") : text, out);
             });

@@ -160,12 +160,34 @@ final class UnionType implements AvroType {
             } else if (chosen == null) {
                 chosen = branch;
             } else {
-                out.expected("a value that fits only one of %s and %s, or a wrapper such as {\"%s\": ...}"
-                        .formatted(
-                                chosen.type().expectation(), branch.type().expectation(), names.get(branch.index())));
-                break;
+                askForWrapper(chosen, branch, out);
+                return true;
             }
         }
+        if (chosen != null && value.isObject() && level != Tolerance.ROUNDING && out.hasRoundingSetting()) {
+            refuseRoundedRival(chosen, possible, value, out);
+        }
         return chosen != null;
+    }
+
+    /** Records differ in meaning, so the number of a value's digits must not choose between them. */
+    private void refuseRoundedRival(Branch chosen, List<Branch> possible, JsonNode value, Encoding out) {
+        int end = out.size();
+        for (Branch rival : possible) {
+            boolean fitsRounded = rival.index() != chosen.index()
+                    && rival.preference() == chosen.preference()
+                    && out.tryWrite(rival.type(), value, Tolerance.ROUNDING)
+                    && !out.tryWrite(rival.type(), value, Tolerance.LOSSLESS);
+            out.truncate(end);
+            if (fitsRounded) {
+                askForWrapper(chosen, rival, out);
+                return;
+            }
+        }
+    }
+
+    private void askForWrapper(Branch one, Branch other, Encoding out) {
+        out.expected("a value that fits only one of %s and %s, or a wrapper such as {\"%s\": ...}"
+                .formatted(one.type().expectation(), other.type().expectation(), names.get(other.index())));
     }
 }

@@ -62,7 +62,7 @@ public final class JsonSchemaFormat implements Format {
         Linked linked = Linker.link(documents.get(0).at(""));
         List<String> secretPaths = linked.secretPaths();
         return UnusedDefinitions.check(
-                documents.get(0).tree,
+                documents.get(0).at(""),
                 describe(documents, secretPaths, warnings, new Evaluator(linked, !secretPaths.isEmpty())));
     }
 

@@ -7,6 +7,7 @@ import io.tailrace.formats.schema.Compiled;
 import io.tailrace.formats.schema.TypeChoice;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,7 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
     private static final String FIX = "add the line \"// tailrace:message <name>\"";
 
     /** Compiles the message that a contract's file states, or else the one that {@link TypeChoice} finds. */
-    static Compiled find(String root, Map<String, String> texts, String event) throws InvalidContractException {
+    static Compiled find(String root, Map<String, String> texts, TypeChoice choice) throws InvalidContractException {
         ProtoFiles files = new ProtoFiles(texts, true);
         ProtoFiles.Linked linked = files.link(root);
         MessageTypes types = new MessageTypes(linked.file());
@@ -41,10 +42,10 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
         if (!stated.isEmpty()) {
             return stated(root, stated, all).compile();
         }
-        TypeChoice choice = new TypeChoice(root, event);
         int declared = linked.file().getMessageTypes().size();
         if (declared > 0) {
-            return refuseHolder(root, choice.compile(all.subList(0, declared), FIX), linked);
+            Compiled chosen = choice.compile(all.subList(0, declared), all.subList(declared, all.size()), FIX);
+            return refuseHolder(root, chosen, linked);
         }
         List<EventMessage> named = all.size() == 1 ? all : choice.namedLikeTheEvent(all);
         if (named.size() != 1) {
@@ -66,6 +67,18 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
 
     @Override
     public Set<String> contents() {
+        Set<String> names = usedTypes();
+        // Many files wrap an enum or a part in a message without fields, only to give it a scope.
+        types.all().stream()
+                .filter(scope -> scope.getFields().isEmpty() && isOrDeclaresAny(scope, names))
+                .map(Descriptor::getFullName)
+                .toList()
+                .forEach(names::add);
+        return names;
+    }
+
+    /** Returns the full names of the messages and enums that a payload can have, apart from those in an Any. */
+    private Set<String> usedTypes() {
         Set<String> names = new LinkedHashSet<>();
         Deque<Descriptor> reached = new ArrayDeque<>(List.of(type));
         while (!reached.isEmpty()) {
@@ -81,13 +94,27 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
                 }
             }
         }
-        // Many files wrap an enum or a part in a message, only to give it a scope.
-        for (String name : List.copyOf(names)) {
-            for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
-                names.add(name.substring(0, dot));
+        return names;
+    }
+
+    /** Returns the short names of the messages at the top of the files of which no payload has a part. */
+    private Set<String> unusedMessages() {
+        Set<String> used = usedTypes();
+        Set<String> unused = new HashSet<>();
+        Set<String> needed = new HashSet<>();
+        for (Descriptor each : types.all()) {
+            if (each.getContainingType() == null) {
+                (isOrDeclaresAny(each, used) ? needed : unused).add(each.getName());
             }
         }
-        return names;
+        unused.removeAll(needed);
+        return used.contains("google.protobuf.Any") ? Set.of() : Set.copyOf(unused);
+    }
+
+    private static boolean isOrDeclaresAny(Descriptor message, Set<String> names) {
+        return names.contains(message.getFullName())
+                || message.getEnumTypes().stream().anyMatch(each -> names.contains(each.getFullName()))
+                || message.getNestedTypes().stream().anyMatch(each -> isOrDeclaresAny(each, names));
     }
 
     @Override
@@ -97,7 +124,7 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
 
     @Override
     public Compiled compile() throws InvalidContractException {
-        return new ProtoSchema(file, new MessageTypes(file.file()), type, options.warnings(contents()));
+        return new ProtoSchema(file, new MessageTypes(file.file()), type, options.warnings(contents()), unusedMessages());
     }
 
     private static EventMessage stated(String root, List<String> names, List<EventMessage> all)

@@ -2,10 +2,13 @@ package io.tailrace.formats.proto;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import io.tailrace.contract.format.InvalidContractException;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.formats.schema.Compiled;
 import io.tailrace.formats.schema.Format;
+import io.tailrace.formats.schema.TypeChoice;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Contracts in proto2 and proto3. Thread-safe. */
 public final class ProtoFormat implements Format {
@@ -27,12 +30,18 @@ public final class ProtoFormat implements Format {
 
     @Override
     public Compiled compile(String root, Map<String, String> files, String event) throws InvalidContractException {
+        return compile(root, files, event, List.of());
+    }
+
+    @Override
+    public Compiled compile(String root, Map<String, String> files, String event, List<RowName> events)
+            throws InvalidContractException {
         if (!event.isEmpty()) {
-            return EventMessage.find(root, files, event);
+            return EventMessage.find(root, files, new TypeChoice(root, event, events));
         }
         ProtoFiles.Linked linked = new ProtoFiles(files, false).link(root);
         List<Descriptor> messages = linked.file().getMessageTypes();
         return new ProtoSchema(
-                linked, new MessageTypes(linked.file()), messages.isEmpty() ? null : messages.get(0), List.of());
+                linked, new MessageTypes(linked.file()), messages.isEmpty() ? null : messages.get(0), List.of(), Set.of());
     }
 }

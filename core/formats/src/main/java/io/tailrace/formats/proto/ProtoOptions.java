@@ -66,10 +66,16 @@ final class ProtoOptions {
         for (OptionElement option : options) {
             String name = option.getName();
             if (option.isParenthesized() && !FOR_GENERATORS.matcher(name).matches()) {
-                uses.add(new Use(type, place, "(" + name + ")"));
+                boolean isExposed = name.equals("confluent.field_meta")
+                        && options.stream().noneMatch(ProtoOptions::marksSecret);
+                uses.add(new Use(type, place, "(" + name + ")" + (isExposed ? UnappliedRules.NO_SECRET : "")));
             } else if (!isField && name.equals("debug_redact")) {
                 uses.add(new Use(type, place, "debug_redact here; put it on a field"));
             }
         }
+    }
+
+    private static boolean marksSecret(OptionElement option) {
+        return option.getName().equals("debug_redact") && option.getValue().equals("true");
     }
 }

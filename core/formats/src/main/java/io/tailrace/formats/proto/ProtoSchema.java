@@ -14,6 +14,7 @@ import io.tailrace.formats.schema.Rounding;
 import io.tailrace.formats.schema.SecretFinder;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A linked {@code .proto} file. It encodes one of its messages, and decodes whichever a record names. Immutable. */
@@ -26,14 +27,19 @@ final class ProtoSchema implements Compiled {
     private final List<String> secretPaths;
     private final String fingerprint;
     private final List<String> warnings;
+    private final Set<String> unusedMessages;
 
-    /** @param message null for a registry's file that declares none */
-    ProtoSchema(ProtoFiles.Linked linked, MessageTypes types, @Nullable Descriptor message, List<String> warnings) {
+    /**
+     * @param message null for a registry's file that declares none
+     * @param unusedMessages the short names of those at the top of a file of which no payload has a part
+     */
+    ProtoSchema(ProtoFiles.Linked linked, MessageTypes types, @Nullable Descriptor message, List<String> warnings, Set<String> unusedMessages) {
         this.file = linked.file();
         this.source = Objects.requireNonNull(linked.source());
         this.types = types;
         this.message = message;
         this.warnings = warnings;
+        this.unusedMessages = unusedMessages;
         this.secretPaths = message == null ? List.of() : secretsOf(message, types);
         this.fingerprint = Fingerprints.of(ProtoFingerprint.describe(file, types));
     }
@@ -91,6 +97,11 @@ final class ProtoSchema implements Compiled {
     @Override
     public Source source() {
         return source;
+    }
+
+    @Override
+    public String withoutUnusedTypes(String text) {
+        return ProtoText.withoutMessages(text, unusedMessages);
     }
 
     /** @param element a message or a field */

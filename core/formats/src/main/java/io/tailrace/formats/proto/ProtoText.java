@@ -7,6 +7,7 @@ import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.formats.schema.Limits;
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -38,6 +39,32 @@ final class ProtoText {
                 .map(statement -> statement.group(1))
                 .distinct()
                 .toList();
+    }
+
+    /** Removes the bodies of some messages at the top of a file. Accepts any text. */
+    static String withoutMessages(String text, Set<String> names) {
+        StringBuilder rest = new StringBuilder();
+        Matcher tokens = TOKEN.matcher(text);
+        String keyword = "";
+        String name = "";
+        int depth = 0;
+        boolean isRemoved = false;
+        while (tokens.find()) {
+            String token = tokens.group();
+            if (token.equals("{") && depth++ == 0) {
+                isRemoved = keyword.equals("message") && names.contains(name);
+            } else if (token.equals("}") && --depth == 0) {
+                isRemoved = false;
+            }
+            if (!isRemoved) {
+                rest.append(token);
+            }
+            if (!token.isBlank() && !isComment(token)) {
+                keyword = name;
+                name = token;
+            }
+        }
+        return isRemoved ? text : rest.toString();
     }
 
     static ProtoFileElement parse(String name, String text) throws InvalidContractException {

@@ -11,6 +11,7 @@ import io.tailrace.contract.format.SchemaLabel;
 import io.tailrace.contract.format.SchemaStore;
 import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.formats.schema.Compiled;
 import io.tailrace.formats.schema.Compiled.Source;
 import io.tailrace.formats.schema.Format;
 import io.tailrace.formats.schema.LoadedContract;
@@ -19,7 +20,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,9 +83,8 @@ public final class HttpRegistry implements Registry {
     @Override
     public List<RegistryRule> rules(String subject, OptionalInt id, Contract contract)
             throws RegistryUnavailableException {
-        Map<String, String> texts = new HashMap<>();
-        collectTexts(loaded(contract).compiled().source(), texts);
-        List<RegistryRule> own = rulesOf(id, texts.values());
+        Compiled compiled = loaded(contract).compiled();
+        List<RegistryRule> own = rulesOf(id, compiled);
         // A failure of the next request must not hide this answer.
         if (RegistryRule.refusal(own).isPresent()) {
             return own;
@@ -94,22 +93,16 @@ public final class HttpRegistry implements Registry {
         OptionalInt latest = versions.isEmpty() ? id : api.idOf(subject, versions.get(0));
         return latest.equals(id)
                 ? own
-                : Stream.concat(own.stream(), rulesOf(latest, texts.values()).stream())
+                : Stream.concat(own.stream(), rulesOf(latest, compiled).stream())
                         .distinct()
                         .toList();
     }
 
-    private static void collectTexts(Source source, Map<String, String> byName) {
-        if (byName.putIfAbsent(source.name(), source.text()) == null) {
-            source.references().forEach(other -> collectTexts(other, byName));
-        }
-    }
-
-    private List<RegistryRule> rulesOf(OptionalInt id, Collection<String> contractTexts)
+    private List<RegistryRule> rulesOf(OptionalInt id, Compiled contract)
             throws RegistryUnavailableException {
         return id.isEmpty()
                 ? List.of()
-                : api.schema(SchemaId.of(id.getAsInt()), contractTexts)
+                : api.schema(SchemaId.of(id.getAsInt()), contract)
                         .map(RegisteredSchema::rules)
                         .orElse(List.of());
     }

@@ -7,11 +7,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.formats.registry.RegistryHttp.Answer;
+import io.tailrace.formats.schema.Compiled;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -21,6 +21,7 @@ import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The calls of Confluent's API. Something is absent only if the registry says so with its error code, because a proxy
@@ -99,16 +100,16 @@ final class RegistryApi {
      * result {@linkplain RegisteredSchema#isTooLarge is too large}.
      */
     Optional<RegisteredSchema> schema(SchemaId id) throws RegistryUnavailableException {
-        return schema(id, List.of());
+        return schema(id, null);
     }
 
-    /** @param contractTexts their tags select rules as the schema's own do */
-    Optional<RegisteredSchema> schema(SchemaId id, Collection<String> contractTexts)
+    /** @param contract if given, only the rules for its payloads are returned */
+    Optional<RegisteredSchema> schema(SchemaId id, @Nullable Compiled contract)
             throws RegistryUnavailableException {
         Answer answer = http.get(id.path());
         if (!id.subject().isEmpty() && answer.status() / 100 == 4 && !answer.isServerTrouble()) {
             // The sender may name its subjects in another way, and a login may have no right to this one.
-            return schema(id.withoutSubject(), contractTexts);
+            return schema(id.withoutSubject(), contract);
         }
         if (lacks(answer, NO_SCHEMA) || (id.isGuid() && answer.status() == NOT_FOUND && knowsNoGuids(id))) {
             return Optional.empty();
@@ -138,7 +139,7 @@ final class RegistryApi {
                 schema.type(),
                 schema.text(),
                 texts,
-                RuleSets.read(answer.json(), texts.values(), contractTexts),
+                RuleSets.read(answer.json(), texts.values(), contract),
                 isOwn ? RegisteredSchema.OWN_CONTEXT : context));
     }
 

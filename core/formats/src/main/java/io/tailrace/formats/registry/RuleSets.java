@@ -3,10 +3,12 @@ package io.tailrace.formats.registry;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.format.RegistryRule;
+import io.tailrace.formats.schema.Compiled;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the {@code ruleSet} of a schema in Confluent's registry. A rule of an unknown kind counts as a change. */
 final class RuleSets {
@@ -25,11 +27,15 @@ final class RuleSets {
      * that both the schema and the contract lack is left out.
      *
      * @param references the texts of the schemas that it refers to
+     * @param contract its tags count too, and those of other events in a shared file do not
      */
-    static List<RegistryRule> read(JsonNode schema, Collection<String> references, Collection<String> contractTexts) {
+    static List<RegistryRule> read(JsonNode schema, Collection<String> references, @Nullable Compiled contract) {
         List<String> texts = new ArrayList<>(references);
-        texts.addAll(contractTexts);
         texts.add(schema.path("schema").asText());
+        if (contract != null && !schema.path("ruleSet").isEmpty()) {
+            texts.addAll(contract.source().texts());
+            texts.replaceAll(contract::withoutUnusedTypes);
+        }
         texts.add(schema.at("/metadata/tags").toString());
         List<RegistryRule> rules = new ArrayList<>();
         for (JsonNode phase : schema.path("ruleSet")) {

@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * @param secretPaths also those of the other candidates, so that a payload of their shape shows no secret
  * @param doubt the candidates and the fix; empty if the type is an envelope around the other candidates
- * @param isConfusable whether a payload of another candidate could fit this type
+ * @param isConfusable whether a candidate may be the type of another event, and its payloads could fit this type
  */
 public record AssumedType(Compiled assumed, List<String> secretPaths, Optional<String> doubt, boolean isConfusable)
         implements Compiled {
@@ -55,5 +55,10 @@ public record AssumedType(Compiled assumed, List<String> secretPaths, Optional<S
     @Override
     public Source source() {
         return assumed.source();
+    }
+
+    @Override
+    public String withoutUnusedTypes(String text) {
+        return doubt.isPresent() ? text : assumed.withoutUnusedTypes(text);
     }
 }

@@ -5,6 +5,8 @@ import io.tailrace.contract.format.Checked;
 import io.tailrace.contract.format.Decoded;
 import io.tailrace.contract.record.Bytes;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** A schema that is ready for use. Thread-safe. */
 public interface Compiled {
@@ -47,10 +49,29 @@ public interface Compiled {
     /** What to register. */
     Source source();
 
+    /** Takes a file of this schema, as the directory or a registry has it, and may drop types that no payload has. */
+    default String withoutUnusedTypes(String text) {
+        return text;
+    }
+
     /**
      * A schema's text, with those that must be registered before it.
      *
      * @param name by which other schemas refer to it; also the subject of a referenced schema
      */
-    record Source(String name, String text, List<Source> references) {}
+    record Source(String name, String text, List<Source> references) {
+
+        /** Returns its own text and all that it refers to, directly or not, in the order of their names. */
+        public List<String> texts() {
+            Map<String, String> byName = new TreeMap<>();
+            collectTexts(byName);
+            return List.copyOf(byName.values());
+        }
+
+        private void collectTexts(Map<String, String> byName) {
+            if (byName.putIfAbsent(name, text) == null) {
+                references.forEach(other -> other.collectTexts(byName));
+            }
+        }
+    }
 }

@@ -1,6 +1,8 @@
 package io.tailrace.formats.schema;
 
 import io.tailrace.contract.format.InvalidContractException;
+import io.tailrace.contract.name.RowName;
+import java.util.List;
 import java.util.Map;
 
 /** A schema language. Thread-safe. */
@@ -24,4 +26,10 @@ public interface Format {
      *     for its fingerprint
      */
     Compiled compile(String root, Map<String, String> files, String event) throws InvalidContractException;
+
+    /** @param events those of all contracts in the directory, because a type may be named like another of them */
+    default Compiled compile(String root, Map<String, String> files, String event, List<RowName> events)
+            throws InvalidContractException {
+        return compile(root, files, event);
+    }
 }

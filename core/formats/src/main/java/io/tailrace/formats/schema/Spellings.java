@@ -79,8 +79,7 @@ public final class Spellings {
      */
     public static @Nullable Instant sinceEpoch(BigDecimal units, int digits) {
         BigDecimal seconds = isSeconds(units) ? units : units.movePointLeft(digits);
-        if (seconds.signum() != 0
-                && !isSeconds(units)
+        if (!isSeconds(units)
                 && (seconds.abs().compareTo(FEWEST_SECONDS) < 0 || seconds.abs().compareTo(MOST_SECONDS) >= 0)) {
             return null;
         }
@@ -90,9 +89,9 @@ public final class Spellings {
                 seconds.subtract(whole).movePointRight(NANO_DIGITS).longValue());
     }
 
-    /** Whether a number has the nine decimals with which Jackson writes the seconds of an instant or a duration. */
+    /** Whether a number is zero, or has the nine decimals with which Jackson writes other instants and durations. */
     public static boolean isSeconds(BigDecimal number) {
-        return number.scale() == NANO_DIGITS && number.abs().compareTo(MOST_SECONDS) < 0;
+        return number.signum() == 0 || (number.scale() == NANO_DIGITS && number.abs().compareTo(MOST_SECONDS) < 0);
     }
 
     /** Reads {@code PT1.5S} and {@code 2 days 00:00:01.5}. A day has 24 hours. */

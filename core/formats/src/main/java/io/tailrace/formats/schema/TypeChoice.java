@@ -1,6 +1,7 @@
 package io.tailrace.formats.schema;
 
 import io.tailrace.contract.format.InvalidContractException;
+import io.tailrace.contract.name.RowName;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides which of a file's messages or records is the event's. Two facts can show it: a type has the event's name, or
@@ -19,16 +21,20 @@ import java.util.stream.Collectors;
  */
 public final class TypeChoice {
 
-    private static final Pattern VERSION = Pattern.compile("\\.(v[0-9]+)\\.[^.]+$");
+    private static final Pattern VERSION = Pattern.compile("\\.v([0-9]{1,10})\\.[^.]+$");
 
     /** Words that teams append to the name of every event's type. */
     private static final String SUFFIX = "(event|message|msg|payload|data|record|proto|avro|model)*+";
 
     private static final int MAX_LISTED = 10;
 
+    private static final long NO_VERSION = -1;
+    private static final long OTHER_NAME = -2;
+
     private final String lastSegment;
-    private final String version;
+    private final long version;
     private final Pattern eventName;
+    private final List<RowName> events;
 
     /** A type at the top of a file. */
     public interface Candidate {
@@ -49,64 +55,93 @@ public final class TypeChoice {
     /**
      * @param file the contract's, whose name has the version
      * @param event without a version
+     * @param events those of all contracts in the directory
      */
-    public TypeChoice(String file, String event) {
+    public TypeChoice(String file, String event, List<RowName> events) {
         Matcher versioned = VERSION.matcher(file);
-        this.version = versioned.find() ? versioned.group(1) : "v1";
+        this.version = versioned.find() ? Long.parseLong(versioned.group(1)) : 1;
         this.lastSegment = lastLetters(event);
-        List<String> endings = new ArrayList<>();
-        for (int i = 0; i < event.length(); i++) {
-            if (i == 0 || event.charAt(i - 1) == '.') {
-                endings.add(Pattern.quote(letters(event.substring(i))));
-            }
-        }
-        this.eventName = Pattern.compile("(%s)%s(%s)?%s".formatted(String.join("|", endings), SUFFIX, version, SUFFIX));
+        this.eventName = namesOf(event);
+        this.events = events;
     }
 
     /**
      * Compiles the event's type.
      *
-     * @param all begins with the leading type, which is Protobuf's first message and Avro's last record
+     * @param own those of the contract's file, beginning with the leading type, which is Protobuf's first message and
+     *     Avro's last record
+     * @param imported these can only raise a doubt
      * @param fix says how a file states its type
      */
-    public Compiled compile(List<? extends Candidate> all, String fix) throws InvalidContractException {
-        List<? extends Candidate> named = namedLikeTheEvent(all);
+    public Compiled compile(List<? extends Candidate> own, List<? extends Candidate> imported, String fix)
+            throws InvalidContractException {
+        List<? extends Candidate> named = namedLikeTheEvent(own);
         Optional<? extends Candidate> exact =
                 named.stream().filter(this::isExact).findFirst();
         if (exact.isPresent()) {
-            return named.size() == 1 ? exact.get().compile() : assume(exact.get(), named, fix, false);
+            // A name with only a suffix or a version is not that of another event.
+            List<? extends Candidate> ofOtherEvents = named.stream()
+                    .filter(each -> isExact(each) || !hasOnlySuffix(each))
+                    .toList();
+            return named.size() == 1
+                    ? exact.get().compile()
+                    : assume(exact.get(), named, fix, sharesAField(exact.get(), ofOtherEvents));
         }
-        Candidate leading = all.get(0);
-        Set<String> contents = leading.contents();
-        boolean containsAll = all.stream().allMatch(each -> contents.contains(each.fullName()));
+        Candidate leading = own.get(0);
         if (named.isEmpty()) {
-            return containsAll ? leading.compile() : assume(leading, all, fix, false);
+            return compileUnnamed(own, namedLikeTheEvent(imported), fix);
         }
-        if (named.contains(leading) && named.stream().allMatch(each -> contents.contains(each.fullName()))) {
+        if (named.contains(leading) && containsAll(leading, named)) {
             return leading.compile();
         }
         // If either contains the other, the payloads may have the shape of either.
-        Candidate first = named.get(0);
-        if (named.size() == 1
-                && !contents.contains(first.fullName())
-                && !first.contents().contains(leading.fullName())) {
-            return first.compile();
+        if (named.size() == 1 && !areNested(leading, named.get(0))) {
+            return named.get(0).compile();
         }
-        return assume(leading, named, fix, containsAll);
+        boolean isConfusable = sharesAField(leading, named);
+        return containsAll(leading, own) && !isConfusable && !isNamedLikeAnotherEvent(leading)
+                ? envelope(leading, named)
+                : assume(leading, named, fix, isConfusable);
+    }
+
+    /** No type of the contract's own file is named like the event. */
+    private Compiled compileUnnamed(List<? extends Candidate> own, List<? extends Candidate> imported, String fix)
+            throws InvalidContractException {
+        Candidate leading = own.get(0);
+        List<Candidate> all = new ArrayList<>(own);
+        all.addAll(imported);
+        if (!containsAll(leading, own)) {
+            return assume(leading, all, fix, sharesAField(leading, own));
+        }
+        // Several events may rightly share a type that contains its whole file, so these doubts stop no process.
+        if (all.size() > 1 && isNamedLikeAnotherEvent(leading)) {
+            return assume(leading, all, fix, false);
+        }
+        if (imported.isEmpty()) {
+            return leading.compile();
+        }
+        return containsAll(leading, imported) && !sharesAField(leading, imported)
+                ? envelope(leading, imported)
+                : assume(leading, imported, fix, false);
     }
 
     /**
-     * Returns the types with a name such as OrderPlaced, SalesOrderPlacedEvent or OrderPlacedV2. Beside the exact name,
-     * only a name with the contract's version or with more segments of the event's name counts.
+     * Returns the types with a name such as OrderPlaced, SalesOrderPlacedEvent or OrderPlacedV2. A name with a suffix does
+     * not count if its type wraps the type with the exact name, or is a part of it.
      */
     public <T extends Candidate> List<T> namedLikeTheEvent(List<T> all) {
-        boolean hasExact = all.stream().anyMatch(this::isExact);
+        boolean hasUnversioned = all.stream().anyMatch(each -> versionOf(each) == NO_VERSION);
+        boolean hasOwnVersion = all.stream().anyMatch(each -> versionOf(each) == version);
+        // An event can get a new version and keep its type, so for version 3, PaidV2 is as likely as Paid.
+        long oldest = hasUnversioned && !hasOwnVersion ? 2 : version;
+        Optional<T> exact = all.stream().filter(this::isExact).findFirst();
         return all.stream()
-                .filter(each -> eventName.matcher(lastLetters(each.fullName())).matches())
-                .filter(each -> !hasExact
-                        || isExact(each)
-                        || !lastLetters(each.fullName()).startsWith(lastSegment)
-                        || lastLetters(each.fullName()).contains(version))
+                .filter(each -> {
+                    long named = versionOf(each);
+                    return named == NO_VERSION
+                            ? isExact(each) || !hasOnlySuffix(each) || exact.isEmpty() || !areNested(exact.get(), each)
+                            : named >= oldest && named <= version;
+                })
                 .toList();
     }
 
@@ -116,25 +151,76 @@ public final class TypeChoice {
                 + (names.size() > MAX_LISTED ? " and " + (names.size() - MAX_LISTED) + " more" : "");
     }
 
-    private static Compiled assume(Candidate assumed, List<? extends Candidate> rivals, String fix, boolean isEnvelope)
+    private static Compiled assume(
+            Candidate assumed, List<? extends Candidate> rivals, String fix, boolean isConfusable)
             throws InvalidContractException {
+        List<String> names = Stream.concat(Stream.of(assumed), rivals.stream())
+                .map(Candidate::fullName)
+                .distinct()
+                .toList();
+        String doubt = "the file does not show which of %s is the event's type; %s".formatted(list(names), fix);
         Compiled compiled = assumed.compile();
-        Set<String> secrets = new TreeSet<>(compiled.secretPaths());
-        List<String> names = new ArrayList<>(List.of(assumed.fullName()));
-        boolean isConfusable = false;
-        for (Candidate rival : rivals) {
-            if (!rival.equals(assumed)) {
-                names.add(rival.fullName());
-                secrets.addAll(rival.secretPaths());
-                isConfusable |= !Collections.disjoint(assumed.fieldNames(), rival.fieldNames());
+        return new AssumedType(compiled, secretsOf(compiled, rivals), Optional.of(doubt), isConfusable);
+    }
+
+    private static Compiled envelope(Candidate envelope, List<? extends Candidate> parts)
+            throws InvalidContractException {
+        Compiled compiled = envelope.compile();
+        return new AssumedType(compiled, secretsOf(compiled, parts), Optional.empty(), false);
+    }
+
+    private static List<String> secretsOf(Compiled assumed, List<? extends Candidate> rivals) {
+        Set<String> secrets = new TreeSet<>(assumed.secretPaths());
+        rivals.forEach(rival -> secrets.addAll(rival.secretPaths()));
+        return List.copyOf(secrets);
+    }
+
+    private static boolean sharesAField(Candidate type, List<? extends Candidate> rivals) {
+        return rivals.stream()
+                .anyMatch(each -> !each.equals(type) && !Collections.disjoint(type.fieldNames(), each.fieldNames()));
+    }
+
+    private static boolean containsAll(Candidate type, List<? extends Candidate> parts) {
+        Set<String> contents = type.contents();
+        return parts.stream().allMatch(each -> contents.contains(each.fullName()));
+    }
+
+    private static boolean areNested(Candidate one, Candidate other) {
+        return one.contents().contains(other.fullName()) || other.contents().contains(one.fullName());
+    }
+
+    private static Pattern namesOf(String event) {
+        List<String> endings = new ArrayList<>();
+        for (int i = 0; i < event.length(); i++) {
+            if (i == 0 || event.charAt(i - 1) == '.') {
+                endings.add(Pattern.quote(letters(event.substring(i))));
             }
         }
-        String doubt = "the file does not show which of %s is the event's type; %s".formatted(list(names), fix);
-        return new AssumedType(
-                compiled,
-                List.copyOf(secrets),
-                isEnvelope && !isConfusable ? Optional.empty() : Optional.of(doubt),
-                isConfusable);
+        return Pattern.compile(
+                "(%s)%s(v(?<version>[1-9][0-9]{0,9}))?%s".formatted(String.join("|", endings), SUFFIX, SUFFIX));
+    }
+
+    /** Returns the version in a name like the event's, {@link #NO_VERSION} or {@link #OTHER_NAME}. */
+    private long versionOf(Candidate type) {
+        Matcher name = eventName.matcher(lastLetters(type.fullName()));
+        if (!name.matches()) {
+            return OTHER_NAME;
+        }
+        return name.group("version") == null ? NO_VERSION : Long.parseLong(name.group("version"));
+    }
+
+    private boolean isNamedLikeAnotherEvent(Candidate type) {
+        String name = lastLetters(type.fullName());
+        return versionOf(type) == OTHER_NAME
+                && events.stream()
+                        .map(RowName::unversioned)
+                        // The first test spares compiling a pattern for each pair of contracts.
+                        .anyMatch(event -> name.contains(lastLetters(event))
+                                && namesOf(event).matcher(name).matches());
+    }
+
+    private boolean hasOnlySuffix(Candidate type) {
+        return lastLetters(type.fullName()).startsWith(lastSegment);
     }
 
     private boolean isExact(Candidate type) {

@@ -9,6 +9,12 @@ import java.util.TreeMap;
 /** Collects the rules of one schema that Tailrace does not apply, as one warning for each rule. Not thread-safe. */
 public final class UnappliedRules {
 
+    /** Follows a tag by which a registry selects the fields to encrypt. Only a secret is hidden from operators. */
+    public static final String NO_SECRET = ", and the field is not marked as a secret";
+
+    /** The attribute with such tags in Avro and JSON Schema. */
+    public static final String TAGS = "confluent:tags";
+
     private final Map<String, Set<String>> places = new TreeMap<>();
 
     /**

@@ -106,6 +106,33 @@ class ConfluentFeaturesTest {
                 .containsExactly(new RegistryRule("protect", "ENCRYPT", true));
     }
 
+    @ParameterizedTest
+    @CsvSource({"placed, false", "paid, true", "refunded, true", "wrapped, true"})
+    void aTagInASharedFileCountsForTheMessagesThatContainIt(String event, boolean isRefused) throws Exception {
+        String shared = """
+                syntax = 'proto3'; package shop; import 'google/protobuf/any.proto';
+                message Placed { string message = 1; /* message Paid { */ }
+                message Paid { message Placed { string iban = 1 TAG; } Placed by = 1; }
+                message Refunded { map<string, Paid.Placed> to = 1; }
+                message Wrapped { google.protobuf.Any content = 1; }""";
+        String tagged = shared.replace("TAG", "[(confluent.field_meta) = {tags: ['PII']}]");
+        answer(
+                "/schemas/ids/7",
+                TestContracts.json(tagged).utf8(),
+                ",'schemaType':'PROTOBUF','ruleSet':{'domainRules':[{'name':'a','type':'ENCRYPT','tags':['PII']}]}");
+
+        for (String own : List.of(tagged, shared.replace("TAG", ""))) {
+            Contract contract = TestContracts.load(
+                            "sales." + event + ".v1.proto", "import 'shop/e.proto';", "shop/e.proto", own)
+                    .all()
+                    .get(0);
+            Optional<String> refusal = RegistryRule.refusal(registry.rules("orders", OptionalInt.of(7), contract));
+
+            assertThat(refusal.isPresent()).isEqualTo(isRefused);
+            assertThat(refusal.orElse("")).doesNotContain("disabled");
+        }
+    }
+
     @Test
     void anEncryptedPayloadIsNotMisreadEvenAfterARestartInAnOutage() throws Exception {
         answer("/schemas/ids/7", ID, ENCRYPTED);
