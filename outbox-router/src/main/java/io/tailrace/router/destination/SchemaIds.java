@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * <p>An outage changes nothing, so a known id stays in use, also after a restart. Only a definite answer withdraws an
  * id: a registry that has lost its data gives the same ids to other schemas, and consumers would then misread records.
  *
- * <p>An id is not used while a rule of the registry wants the payload encrypted or changed.
+ * <p>An id is not used while a rule of the registry wants the payload encrypted or changed. A tag can select such a rule
+ * without changing the fingerprint, so an outage lets a stored id serve only the files that the registry has judged.
  *
  * <p>One thread calls {@link #checkNext}. The other methods are thread-safe, and never block.
  */
@@ -79,6 +80,10 @@ public final class SchemaIds implements SchemaLookup {
         private volatile @Nullable SchemaStatus status;
 
         private volatile long requestedAt;
+
+        /** False while only dead letters have asked, because no row then waits for the id. */
+        private volatile boolean isNeeded;
+
         private volatile Rules rules = Rules.UNKNOWN;
         private String loggedWarning = "";
         private long checkedAt;
@@ -97,6 +102,10 @@ public final class SchemaIds implements SchemaLookup {
             this.subject = subject;
             this.createdAt = now;
             this.requestedAt = now;
+        }
+
+        private boolean holdsUpRows() {
+            return isNeeded && status instanceof Unavailable;
         }
     }
 
@@ -119,12 +128,9 @@ public final class SchemaIds implements SchemaLookup {
 
     @Override
     public SchemaStatus of(String topic, Contract contract) {
-        Key key = new Key(topic, contract.file());
-        Entry entry = entries.get(key);
-        if (entry == null) {
-            entry = entries.computeIfAbsent(
-                    key, any -> new Entry(topic, contract, source.subjects().apply(topic, contract), clock.millis()));
-            onNeeded.run();
+        Entry entry = entryOf(topic, contract);
+        if (!entry.isNeeded) {
+            entry.isNeeded = true;
         }
         SchemaStatus status = entry.status;
         if (status instanceof Known) {
@@ -137,14 +143,24 @@ public final class SchemaIds implements SchemaLookup {
     }
 
     @Override
-    public boolean mayNeedEncryption(String topic, String name) {
-        Set<Rules> answers = entries.values().stream()
-                .filter(each -> each.topic.equals(topic)
-                        && (name.isEmpty() || each.contract.name().equals(name)))
-                .map(each -> each.rules)
-                .collect(Collectors.toSet());
-        // The registry is never asked about an event without contracts, so only its answers about the topic count.
-        return name.isEmpty() ? answers.contains(Rules.CHANGE_PAYLOAD) : !answers.equals(Set.of(Rules.HARMLESS));
+    public boolean mayNeedEncryption(String topic, Contract contract) {
+        return entryOf(topic, contract).rules != Rules.HARMLESS;
+    }
+
+    @Override
+    public boolean mayHaveRules() {
+        return true;
+    }
+
+    private Entry entryOf(String topic, Contract contract) {
+        Key key = new Key(topic, contract.file());
+        Entry entry = entries.get(key);
+        if (entry == null) {
+            entry = entries.computeIfAbsent(
+                    key, any -> new Entry(topic, contract, source.subjects().apply(topic, contract), clock.millis()));
+            onNeeded.run();
+        }
+        return entry;
     }
 
     /** Checks the schema that needs it most, and returns false if none is due. Blocks for the registry and the store. */
@@ -158,7 +174,7 @@ public final class SchemaIds implements SchemaLookup {
         next.ifPresent(this::check);
         metrics.schemas(
                 entries.values().stream()
-                        .filter(each -> each.status instanceof Unavailable)
+                        .filter(Entry::holdsUpRows)
                         .map(each -> each.topic)
                         .collect(Collectors.toSet()),
                 entries.values().stream()
@@ -169,6 +185,7 @@ public final class SchemaIds implements SchemaLookup {
 
     Optional<String> describeUnavailable() {
         List<String> missing = entries.values().stream()
+                .filter(Entry::holdsUpRows)
                 .flatMap(each -> Optional.ofNullable(each.status).stream()
                         .filter(Unavailable.class::isInstance)
                         .map(status -> "%s in subject %s: %s"
@@ -271,7 +288,7 @@ public final class SchemaIds implements SchemaLookup {
             entry.status = new Unavailable(entry.subject, refusal.get());
             // Otherwise an outage of the registry would bring the stored id back.
             id.ifPresent(entry.withdrawn::add);
-            source.store().put(storeKey(entry), "");
+            store(entry, "");
             return false;
         }
         // A schema that is not registered yet may still inherit the registry's default rules.
@@ -297,10 +314,14 @@ public final class SchemaIds implements SchemaLookup {
         entry.confirmedAt = clock.instant();
         // Rows do not wait for the store. It ignores an unchanged id, so a failed write is made up for next time.
         entry.status = new Known(id);
-        source.store().put(storeKey(entry), Integer.toString(id));
+        store(entry, Integer.toString(id));
     }
 
     private void keepUnconfirmed(Entry entry, int id, String cause) {
+        if (!(entry.status instanceof Known) && !wasJudged(entry, id)) {
+            setUnavailable(entry, "the contract's files have changed since the registry last answered: " + cause);
+            return;
+        }
         if (entry.isAnswered) {
             LOG.warn(
                     "The registry cannot confirm a schema: subject={} contract={} id={}; its rows are delivered with"
@@ -332,7 +353,7 @@ public final class SchemaIds implements SchemaLookup {
                 id,
                 entry.confirmedAt == null ? "before this router started" : "at " + entry.confirmedAt,
                 entry.topic);
-        source.store().put(storeKey(entry), "");
+        store(entry, "");
     }
 
     private static void setUnavailable(Entry entry, String detail) {
@@ -355,7 +376,30 @@ public final class SchemaIds implements SchemaLookup {
                 .findFirst();
     }
 
+    /** An id of version 0.4 has no verdict, and counts until a later router has had an answer for its schema. */
+    private boolean wasJudged(Entry entry, int id) {
+        return source.store().get(judgedKey(entry)).isEmpty()
+                || source.store().get(verdictKey(entry)).equals(Optional.of(Integer.toString(id)));
+    }
+
+    /** @param id empty to withdraw it; its own key comes last, so that a crash leaves no id without a verdict */
+    private void store(Entry entry, String id) {
+        source.store().put(verdictKey(entry), id);
+        source.store().put(judgedKey(entry), "true");
+        source.store().put(storeKey(entry), id);
+    }
+
+    /** Routers of version 0.4 read this key, and expect only the id in it. */
     private String storeKey(Entry entry) {
         return "subject %s %s %s".formatted(source.url(), entry.subject, entry.contract.fingerprint());
+    }
+
+    private String judgedKey(Entry entry) {
+        return "rules of " + storeKey(entry);
+    }
+
+    /** The hash is in the key, because several contracts can share a subject and a fingerprint. */
+    private String verdictKey(Entry entry) {
+        return judgedKey(entry) + " " + entry.contract.sourceHash();
     }
 }

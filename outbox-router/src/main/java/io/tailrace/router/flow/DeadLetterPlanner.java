@@ -11,6 +11,7 @@ import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.MalformedRecord;
@@ -44,9 +45,15 @@ final class DeadLetterPlanner {
         RecordRedactor redactor = task.policies.redactor();
         DeadLetterCause masked = cause.with(redactor.forDeadLetter(channel, record, cause.error()));
         RawRecord redacted = withDestination(redactor.forDeadLetter(channel, record));
-        if (channel.equals(Topics.EVENTS) && redacted.value() != null && mayNeedEncryption(record)) {
-            redacted = redacted.withoutValue(
-                    redacted.headers().toBuilder().put(PayloadForm.OMITTED).build());
+        if (!channel.equals(Topics.COMMANDS) && mayNeedEncryption(record)) {
+            if (redacted.value() != null) {
+                redacted = redacted.withoutValue(
+                        redacted.headers().toBuilder().put(PayloadForm.OMITTED).build());
+            }
+            // A handler's error may quote any field. The inbox keeps the whole text.
+            if (!channel.equals(Topics.EVENTS) && record.is(RecordKind.DEAD) && cause.reason() != Reason.ROW_GONE) {
+                masked = cause.with(ErrorDetails.of(cause.error().errorClass(), SecretMask.REDACTED));
+            }
         }
         return Plan.send(factory.create(redacted, rowId, masked, task.now()), () -> report(record, rowId, cause));
     }
@@ -99,7 +106,7 @@ final class DeadLetterPlanner {
 
     private boolean mayNeedEncryption(RawRecord record) {
         try {
-            return task.decider.mayNeedEncryption(record.headers());
+            return task.decider.mayNeedEncryption(record.headers(), !channel.equals(Topics.EVENTS));
         } catch (RuntimeException e) {
             LOG.warn(
                     "Cannot determine the row's schema; its dead letter is written without the payload: {}",

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /**
  * Checks an event against its contract, and encodes it for the destinations that want that. The payload is parsed
@@ -62,18 +61,48 @@ public final class ContractCheck {
         return this != NONE && (contracts.covers(name) || topics.stream().anyMatch(this::isEncoded));
     }
 
-    /** @param topics returns the destinations of a version of the event */
+    /** Whether an event with an invalid name may be one whose fields the registry wants encrypted. */
+    boolean mayHaveRules() {
+        return schemas.mayHaveRules();
+    }
+
+    /**
+     * Whether the registry may want fields of an undelivered event encrypted. It can be asked only about a contract on a
+     * topic, and the event's version or name may be the very mistake.
+     *
+     * @param topics returns the destinations of a version of the event
+     */
     boolean mayNeedEncryption(RowName name, int version, IntFunction<List<String>> topics) {
-        String covered = contracts.covers(name) ? name.unversioned() : "";
-        // A row may be a dead letter because its version is wrong.
-        IntStream versions = contracts.all().stream()
-                .filter(each -> each.name().equals(covered))
-                .mapToInt(Contract::version);
-        return this != NONE
-                && IntStream.concat(IntStream.of(version), versions)
-                        .mapToObj(topics)
-                        .flatMap(List::stream)
-                        .anyMatch(topic -> isEncoded(topic) && schemas.mayNeedEncryption(topic, covered));
+        if (!mayHaveRules()) {
+            return false;
+        }
+        List<String> own = topics.apply(version);
+        boolean mayNeed = own.isEmpty()
+                ? contracts.covers(name)
+                : contracts.find(name, version).isEmpty() && own.stream().anyMatch(this::isEncoded);
+        String event = name.unversioned();
+        for (Contract each : contracts.all()) {
+            // No shortcut, so that all lookups start at once.
+            mayNeed |= each.name().equals(event) && lacksHarmlessAnswer(each, topics.apply(each.version()));
+        }
+        return mayNeed;
+    }
+
+    /** The same for an event that has passed the check, and so has the version that it states. */
+    boolean deliveredMayNeedEncryption(RowName name, int version, List<String> topics) {
+        return mayHaveRules()
+                && contracts
+                        .find(name, version)
+                        .filter(contract -> topics.isEmpty() || lacksHarmlessAnswer(contract, topics))
+                        .isPresent();
+    }
+
+    private boolean lacksHarmlessAnswer(Contract contract, List<String> topics) {
+        boolean mayNeed = false;
+        for (String topic : topics) {
+            mayNeed |= isEncoded(topic) && schemas.mayNeedEncryption(topic, contract);
+        }
+        return mayNeed;
     }
 
     /** @param records the event's records with the payload as it was inserted, one for each destination */

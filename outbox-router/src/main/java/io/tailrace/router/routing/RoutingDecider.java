@@ -173,20 +173,28 @@ public final class RoutingDecider {
                                         && each.takes(name.get(), version)));
     }
 
-    /** Whether the registry may want fields of this event encrypted, so that its dead letter must have no payload. */
-    public boolean mayNeedEncryption(Headers event) {
-        return Received.of(event).isEmpty()
-                && RowName.event(event.text(HeaderName.CE_TYPE).orElse(""))
-                        .name()
-                        .filter(name -> contracts.mayNeedEncryption(
-                                name,
-                                name.version(event.intValue(HeaderName.CE_EVENTVERSION))
-                                        .orElse(1),
-                                version -> routes.get()
-                                        .resolve(name, version)
-                                        .map(Route::topics)
-                                        .orElse(List.of())))
-                        .isPresent();
+    /**
+     * Whether the registry may want fields of this event encrypted, so that its dead letter must have no payload.
+     *
+     * @param isDelivered whether the dead letter is a subscription's
+     */
+    public boolean mayNeedEncryption(Headers event, boolean isDelivered) {
+        if (!contracts.mayHaveRules() || Received.of(event).isPresent()) {
+            return false;
+        }
+        RowName name =
+                RowName.event(event.text(HeaderName.CE_TYPE).orElse("")).name().orElse(null);
+        if (name == null) {
+            return !isDelivered && event.text(VerbatimHeaders.TOPIC).isEmpty();
+        }
+        int version = name.version(event.intValue(HeaderName.CE_EVENTVERSION)).orElse(1);
+        return isDelivered
+                ? contracts.deliveredMayNeedEncryption(name, version, topicsOf(name, version))
+                : contracts.mayNeedEncryption(name, version, each -> topicsOf(name, each));
+    }
+
+    private List<String> topicsOf(RowName name, int version) {
+        return routes.get().resolve(name, version).map(Route::topics).orElse(List.of());
     }
 
     /** Returns the event's destination topics under the current routes, separated by commas; empty if it has no route. */
@@ -247,6 +255,8 @@ public final class RoutingDecider {
         targets.forEach(target -> records.add(target.record()));
         ContractCheck.Result result = contracts.apply(name, version, records);
         if (result instanceof ContractCheck.Violated violated) {
+            // Starts the lookups now, so that their answers are there when the retry ends in a dead letter.
+            contracts.mayNeedEncryption(name, version, each -> topicsOf(name, each));
             return retryOrDeadLetter(Reason.CONTRACT_VIOLATED, violated.problem(), route.retry(), context);
         }
         if (result instanceof ContractCheck.LacksId lacking) {

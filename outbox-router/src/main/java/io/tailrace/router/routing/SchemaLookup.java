@@ -15,12 +15,16 @@ public interface SchemaLookup {
     SchemaStatus of(String topic, Contract contract);
 
     /**
-     * Whether the registry wants fields of an event encrypted, or has not said yet. Starts no lookup.
+     * Whether the registry wants fields of a contract encrypted, or has not said yet. In that case it is asked.
      *
      * @param topic an encoded destination
-     * @param name the event's name without a version; empty if no version has a contract
      */
-    default boolean mayNeedEncryption(String topic, String name) {
+    default boolean mayNeedEncryption(String topic, Contract contract) {
+        return false;
+    }
+
+    /** Whether there is a registry, whose rules may concern an event about which it cannot be asked. */
+    default boolean mayHaveRules() {
         return false;
     }
 

@@ -32,6 +32,8 @@ import org.junit.jupiter.api.Test;
 class SchemaIdsTest {
 
     private static final String TOPIC = "sales";
+    private static final String AVRO = """
+            {"type": "record", "name": "Paid", "fields": [{"name": "iban", "type": "string"%s}]}""";
 
     private final MutableClock clock = MutableClock.at(Instant.parse("2026-01-01T00:00:00Z"));
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
@@ -156,24 +158,22 @@ class SchemaIdsTest {
 
     @Test
     void ruleThatEncryptsEndsTheUseOfAnIdEvenInAnOutage() {
-        assertThat(ids.mayNeedEncryption(TOPIC, paid.name()))
+        assertThat(ids.mayNeedEncryption(TOPIC, paid))
                 .as("before any answer")
                 .isTrue();
         answers.rules = List.of(new RegistryRule("positive", "CEL", false));
         assertThat(checked(paid)).isEqualTo(new Known(1));
-        assertThat(ids.mayNeedEncryption(TOPIC, paid.name())).isFalse();
-        assertThat(ids.mayNeedEncryption(TOPIC, "")).isFalse();
+        assertThat(ids.mayNeedEncryption(TOPIC, paid)).isFalse();
 
         answers.rules = List.of(new RegistryRule("protect", "ENCRYPT", true));
         clock.advance(Duration.ofHours(1));
         assertThat(checked(paid)).isInstanceOf(Unavailable.class);
         assertThat(ids.describeUnavailable().orElseThrow()).contains("the rule protect (ENCRYPT)");
-        assertThat(ids.mayNeedEncryption(TOPIC, "")).isTrue();
 
         answers.isDown = true;
         ids = start("http://registry");
         assertThat(checked(paid)).isInstanceOf(Unavailable.class);
-        assertThat(ids.mayNeedEncryption(TOPIC, paid.name())).isTrue();
+        assertThat(ids.mayNeedEncryption(TOPIC, paid)).isTrue();
 
         answers.isDown = false;
         clock.advance(Duration.ofSeconds(5));
@@ -182,6 +182,68 @@ class SchemaIdsTest {
         answers.rules = List.of();
         clock.advance(Duration.ofSeconds(5));
         assertThat(checked(paid)).isEqualTo(new Known(1));
+    }
+
+    @Test
+    void eachVersionNeedsItsOwnAnswerAndADeadLetterAsksForIt() throws Exception {
+        Contract second = load("sales.paid.v2.schema.json", "{\"required\": [\"iban\"]}");
+        checked(paid);
+        assertThat(ids.mayNeedEncryption(TOPIC, second)).isTrue();
+
+        ids.checkNext();
+        assertThat(ids.mayNeedEncryption(TOPIC, second)).as("unregistered").isTrue();
+        assertThat(ids.describeUnavailable()).as("no row waits").isEmpty();
+        assertThat(gauge("destinations.down")).isZero();
+
+        answers.ids.put(second.file(), 2);
+        clock.advance(Duration.ofSeconds(5));
+        ids.checkNext();
+        assertThat(ids.mayNeedEncryption(TOPIC, second)).isFalse();
+    }
+
+    @Test
+    void contractThatWasTaggedDuringAnOutageWaitsForTheRegistry() throws Exception {
+        Contract plain = load("sales.paid.v1.avsc", AVRO.formatted(""));
+        Contract tagged = load("sales.paid.v1.avsc", AVRO.formatted(", \"confluent:tags\": [\"PII\"]"));
+        assertThat(tagged.fingerprint()).isEqualTo(plain.fingerprint());
+        answers.ids.put(plain.file(), 1);
+        checked(plain);
+        answers.isDown = true;
+
+        ids = start("http://registry");
+        assertThat(checked(tagged)).isInstanceOf(Unavailable.class);
+        assertThat(ids.mayNeedEncryption(TOPIC, tagged)).isTrue();
+
+        ids = start("http://registry");
+        assertThat(checked(plain)).isEqualTo(new Known(1));
+    }
+
+    @Test
+    void idsAreSharedWithRoutersThatKnowNoRules() {
+        String key = "subject http://registry sales-sales.paid " + paid.fingerprint();
+        checked(paid);
+        assertThat(answers.stored).containsEntry(key, "1");
+
+        answers.stored.keySet().retainAll(List.of(key));
+        answers.isDown = true;
+        ids = start("http://registry");
+        assertThat(checked(paid)).isEqualTo(new Known(1));
+
+        answers.isDown = false;
+        answers.rules = List.of(new RegistryRule("protect", "ENCRYPT", true));
+        clock.advance(Duration.ofSeconds(5));
+        checked(paid);
+        answers.stored.put(key, "1");
+        answers.isDown = true;
+        ids = start("http://registry");
+        assertThat(checked(paid)).as("stored again after a refusal").isInstanceOf(Unavailable.class);
+    }
+
+    private static Contract load(String file, String text) throws InvalidContractException {
+        return Formats.require("the test")
+                .load(Map.of(file, Bytes.utf8(text)))
+                .all()
+                .get(0);
     }
 
     private SchemaIds start(String url) {

@@ -60,6 +60,7 @@ class ContractRoutingTest {
                         "ledger.posted.v1.schema.json", SCHEMA,
                         "sales.paid.v1.schema.json", SCHEMA,
                         "sales.paid.v2.schema.json", SCHEMA,
+                        "lost.paid.v1.schema.json", SCHEMA,
                         "both.paid.v1.schema.json", SCHEMA));
         driver = RouterTestDriver.withContracts(
                 new RoutesConfig(
@@ -84,8 +85,13 @@ class ContractRoutingTest {
                     }
 
                     @Override
-                    public boolean mayNeedEncryption(String topic, String name) {
-                        return schemas.containsKey(name + ".v1.schema.json");
+                    public boolean mayNeedEncryption(String topic, Contract contract) {
+                        return schemas.containsKey(contract.file());
+                    }
+
+                    @Override
+                    public boolean mayHaveRules() {
+                        return true;
                     }
                 }));
     }
@@ -248,6 +254,49 @@ class ContractRoutingTest {
             assertThat(letter.value()).isNullOrEmpty();
             assertThat(letter.text(HeaderName.PAYLOAD)).isEqualTo("omitted");
         });
+    }
+
+    @Test
+    void deadLetterHasAPayloadOnlyIfNoRuleCanConcernIt() {
+        send("no-route", "lost.paid", "a", FITS);
+        send("no-contract", "sales.payed", "b", FITS);
+        send("invalid-name", "sales paid", "c", FITS);
+        send("harmless", "sales.paid", "d", VIOLATES);
+        send("plain", "plain.paid", "e", VIOLATES);
+        send("unrelated", "lost.other", "f", FITS);
+        advance();
+        schemas.put("sales.paid.v2.schema.json", new SchemaLookup.Unavailable("subject", "a rule"));
+        send("maybe-v2", "sales.paid", "g", VIOLATES);
+        advance();
+
+        assertThat(driver.read(DLQ))
+                .hasSize(7)
+                .filteredOn(letter -> !"".equals(letter.value()))
+                .extracting(OutputRecord::id)
+                .containsExactlyInAnyOrder("harmless", "plain", "unrelated");
+    }
+
+    @Test
+    void subscriptionsDeadLetterShowsNoFieldThatTheRegistryWantsEncrypted() {
+        schemas.put("sales.paid.v2.schema.json", new SchemaLookup.Unavailable("subject", "a rule"));
+        List<String> names = List.of("sales.paid.v2", "sales.paid", "plain.paid", "sales.other");
+        for (String name : names) {
+            Headers dead = RouterTestDriver.rawHeaders(name, name, name, RecordKind.DEAD).toBuilder()
+                    .put(HeaderName.SEQ, "1:" + names.indexOf(name))
+                    .put(HeaderName.TURN, 1)
+                    .put(HeaderName.REASON, "rejected")
+                    .put(HeaderName.ERROR_MESSAGE, "no card 4711")
+                    .put(HeaderName.ERROR_STACK, "no card 4711")
+                    .build();
+            driver.pipe(driver.topics.retry(RouterTestDriver.SUBSCRIPTION), dead, name, FITS);
+        }
+
+        List<OutputRecord> letters = driver.read("shop.billing.dlq");
+        assertThat(letters).extracting(OutputRecord::value).containsExactly("", FITS, FITS, FITS);
+        assertThat(letters.get(0).text(HeaderName.PAYLOAD)).isEqualTo("omitted");
+        assertThat(letters.get(0).headers().entries())
+                .noneMatch(header -> header.value() != null && header.value().utf8().contains("4711"));
+        assertThat(letters.get(1).text(HeaderName.ERROR_MESSAGE)).isEqualTo("no card 4711");
     }
 
     private void send(String id, String name, @Nullable String key, @Nullable String payload) {
