@@ -148,7 +148,8 @@ final class ContractLoader {
         return compiled;
     }
 
-    private static Contract compile(Format format, String file, RowName event, Map<String, String> files, List<RowName> events)
+    private static Contract compile(
+            Format format, String file, RowName event, Map<String, String> files, List<RowName> events)
             throws InvalidContractException {
         if (files.getOrDefault(file, "").isBlank()) {
             throw new InvalidContractException("the file is empty; write the event's schema into it");

@@ -158,9 +158,7 @@ class SchemaIdsTest {
 
     @Test
     void ruleThatEncryptsEndsTheUseOfAnIdEvenInAnOutage() {
-        assertThat(ids.mayNeedEncryption(TOPIC, paid))
-                .as("before any answer")
-                .isTrue();
+        assertThat(ids.mayNeedEncryption(TOPIC, paid)).as("before any answer").isTrue();
         answers.rules = List.of(new RegistryRule("positive", "CEL", false));
         assertThat(checked(paid)).isEqualTo(new Known(1));
         assertThat(ids.mayNeedEncryption(TOPIC, paid)).isFalse();

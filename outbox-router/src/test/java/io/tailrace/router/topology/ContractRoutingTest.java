@@ -295,7 +295,8 @@ class ContractRoutingTest {
         assertThat(letters).extracting(OutputRecord::value).containsExactly("", FITS, FITS, FITS);
         assertThat(letters.get(0).text(HeaderName.PAYLOAD)).isEqualTo("omitted");
         assertThat(letters.get(0).headers().entries())
-                .noneMatch(header -> header.value() != null && header.value().utf8().contains("4711"));
+                .noneMatch(header ->
+                        header.value() != null && header.value().utf8().contains("4711"));
         assertThat(letters.get(1).text(HeaderName.ERROR_MESSAGE)).isEqualTo("no card 4711");
     }
 

@@ -24,7 +24,8 @@ final class Attributes {
     static void checkField(JsonNode field, String place, UnappliedRules rules) {
         for (String name : others(field, Set.of("default"))) {
             String fix = OF_LOGICAL_TYPES.contains(name) ? " on a field; move it into the field's type" : "";
-            boolean isExposed = name.equals(UnappliedRules.TAGS) && !field.path(SecretMarker.NAME).asBoolean();
+            boolean isExposed = name.equals(UnappliedRules.TAGS)
+                    && !field.path(SecretMarker.NAME).asBoolean();
             rules.add(describe(name) + (isExposed ? UnappliedRules.NO_SECRET : fix), place);
         }
     }

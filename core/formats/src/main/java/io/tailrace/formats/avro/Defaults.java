@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class Defaults {
 
     /** Nothing, a number, a word for none, or a longer readable text. As bytes, "0.00" is the amount 8083333.60. */
-    private static final Pattern NOT_MEANT_AS_BYTES = Pattern.compile("|[-+]?[.,]?[0-9][0-9.,]*|(?i:nan|inf|nil|n/?a)|[ -~]{4,}");
+    private static final Pattern NOT_MEANT_AS_BYTES =
+            Pattern.compile("|[-+]?[.,]?[0-9][0-9.,]*|(?i:nan|inf|nil|n/?a)|[ -~]{4,}");
 
     private final Map<String, JsonNode> values;
 

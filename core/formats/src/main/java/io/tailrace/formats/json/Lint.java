@@ -88,7 +88,8 @@ final class Lint {
         if (keyword.equals("format") && !TextFormats.names().contains(value.asText())) {
             return Optional.of("the format " + value);
         }
-        if (keyword.equals(UnappliedRules.TAGS) && !schema.node.path(SecretMarker.NAME).asBoolean()) {
+        if (keyword.equals(UnappliedRules.TAGS)
+                && !schema.node.path(SecretMarker.NAME).asBoolean()) {
             return Optional.of("the keyword \"" + keyword + "\"" + UnappliedRules.NO_SECRET);
         }
         boolean isApplied = switch (keyword) {

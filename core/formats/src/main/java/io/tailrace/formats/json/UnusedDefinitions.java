@@ -55,13 +55,16 @@ final class UnusedDefinitions {
         return !schema.isOnlyReference()
                 && schema.node.properties().stream()
                         .map(keyword -> keyword.getKey())
-                        .anyMatch(name -> Term.of(name) != null && !HOLDERS.contains(name) && !NO_CHECKS.contains(name));
+                        .anyMatch(
+                                name -> Term.of(name) != null && !HOLDERS.contains(name) && !NO_CHECKS.contains(name));
     }
 
     /** Returns the schemas that apply to the same value. */
     private static List<Subschema> partsOf(Subschema schema) {
         List<Subschema> parts = new ArrayList<>(schema.targets.values());
-        for (int i = 0; !schema.isOnlyReference() && i < schema.node.path("allOf").size(); i++) {
+        for (int i = 0;
+                !schema.isOnlyReference() && i < schema.node.path("allOf").size();
+                i++) {
             parts.add(schema.child("/allOf/" + i));
         }
         return parts;

@@ -124,7 +124,8 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
 
     @Override
     public Compiled compile() throws InvalidContractException {
-        return new ProtoSchema(file, new MessageTypes(file.file()), type, options.warnings(contents()), unusedMessages());
+        return new ProtoSchema(
+                file, new MessageTypes(file.file()), type, options.warnings(contents()), unusedMessages());
     }
 
     private static EventMessage stated(String root, List<String> names, List<EventMessage> all)

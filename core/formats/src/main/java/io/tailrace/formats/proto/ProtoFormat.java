@@ -42,6 +42,10 @@ public final class ProtoFormat implements Format {
         ProtoFiles.Linked linked = new ProtoFiles(files, false).link(root);
         List<Descriptor> messages = linked.file().getMessageTypes();
         return new ProtoSchema(
-                linked, new MessageTypes(linked.file()), messages.isEmpty() ? null : messages.get(0), List.of(), Set.of());
+                linked,
+                new MessageTypes(linked.file()),
+                messages.isEmpty() ? null : messages.get(0),
+                List.of(),
+                Set.of());
     }
 }

@@ -66,8 +66,8 @@ final class ProtoOptions {
         for (OptionElement option : options) {
             String name = option.getName();
             if (option.isParenthesized() && !FOR_GENERATORS.matcher(name).matches()) {
-                boolean isExposed = name.equals("confluent.field_meta")
-                        && options.stream().noneMatch(ProtoOptions::marksSecret);
+                boolean isExposed =
+                        name.equals("confluent.field_meta") && options.stream().noneMatch(ProtoOptions::marksSecret);
                 uses.add(new Use(type, place, "(" + name + ")" + (isExposed ? UnappliedRules.NO_SECRET : "")));
             } else if (!isField && name.equals("debug_redact")) {
                 uses.add(new Use(type, place, "debug_redact here; put it on a field"));

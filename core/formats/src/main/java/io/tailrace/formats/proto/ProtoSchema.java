@@ -33,7 +33,12 @@ final class ProtoSchema implements Compiled {
      * @param message null for a registry's file that declares none
      * @param unusedMessages the short names of those at the top of a file of which no payload has a part
      */
-    ProtoSchema(ProtoFiles.Linked linked, MessageTypes types, @Nullable Descriptor message, List<String> warnings, Set<String> unusedMessages) {
+    ProtoSchema(
+            ProtoFiles.Linked linked,
+            MessageTypes types,
+            @Nullable Descriptor message,
+            List<String> warnings,
+            Set<String> unusedMessages) {
         this.file = linked.file();
         this.source = Objects.requireNonNull(linked.source());
         this.types = types;

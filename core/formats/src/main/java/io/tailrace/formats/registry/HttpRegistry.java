@@ -98,8 +98,7 @@ public final class HttpRegistry implements Registry {
                         .toList();
     }
 
-    private List<RegistryRule> rulesOf(OptionalInt id, Compiled contract)
-            throws RegistryUnavailableException {
+    private List<RegistryRule> rulesOf(OptionalInt id, Compiled contract) throws RegistryUnavailableException {
         return id.isEmpty()
                 ? List.of()
                 : api.schema(SchemaId.of(id.getAsInt()), contract)

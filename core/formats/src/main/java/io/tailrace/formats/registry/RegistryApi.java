@@ -104,8 +104,7 @@ final class RegistryApi {
     }
 
     /** @param contract if given, only the rules for its payloads are returned */
-    Optional<RegisteredSchema> schema(SchemaId id, @Nullable Compiled contract)
-            throws RegistryUnavailableException {
+    Optional<RegisteredSchema> schema(SchemaId id, @Nullable Compiled contract) throws RegistryUnavailableException {
         Answer answer = http.get(id.path());
         if (!id.subject().isEmpty() && answer.status() / 100 == 4 && !answer.isServerTrouble()) {
             // The sender may name its subjects in another way, and a login may have no right to this one.

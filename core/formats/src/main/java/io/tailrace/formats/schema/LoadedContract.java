@@ -47,8 +47,8 @@ public record LoadedContract(String name, int version, String file, Format forma
 
     @Override
     public String sourceHash() {
-        return Fingerprints.of(
-                compiled.recordName() + "\0" + String.join("\0", compiled.source().texts()));
+        return Fingerprints.of(compiled.recordName() + "\0"
+                + String.join("\0", compiled.source().texts()));
     }
 
     @Override

@@ -91,7 +91,8 @@ public final class Spellings {
 
     /** Whether a number is zero, or has the nine decimals with which Jackson writes other instants and durations. */
     public static boolean isSeconds(BigDecimal number) {
-        return number.signum() == 0 || (number.scale() == NANO_DIGITS && number.abs().compareTo(MOST_SECONDS) < 0);
+        return number.signum() == 0
+                || (number.scale() == NANO_DIGITS && number.abs().compareTo(MOST_SECONDS) < 0);
     }
 
     /** Reads {@code PT1.5S} and {@code 2 days 00:00:01.5}. A day has 24 hours. */
