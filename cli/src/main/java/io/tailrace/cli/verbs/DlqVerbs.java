@@ -247,8 +247,8 @@ public final class DlqVerbs extends Verb.Group {
         }
 
         private void refuseAmbiguousKey(TailraceConfig loadedConfig, DeadLetterFilter selected) {
-            Optional<String> number = selected.orderingKey().filter(KeyDoubt::isNumber);
-            if (number.isEmpty() || !selected.rowIds().isEmpty()) {
+            Optional<String> key = selected.orderingKey();
+            if (key.isEmpty() || !selected.rowIds().isEmpty()) {
                 return;
             }
             List<DeadLetter> letters = list(loadedConfig, selected);
@@ -259,7 +259,7 @@ public final class DlqVerbs extends Verb.Group {
                     .ifPresent(objections::add);
             if (selected.name().isEmpty()) {
                 KeyDoubt.ofNames(
-                                number.get(),
+                                key.get(),
                                 letters.stream().map(DeadLetter::name).toList())
                         .ifPresent(objections::add);
             }

@@ -121,6 +121,32 @@ class LogVerbTest {
         assertThat(run(0, "dlq discard " + id)).contains("mail").doesNotContain("billing");
     }
 
+    @Test
+    void keyThatIsDeadForTwoTenantsNeedsTenant(Stack stack) throws Exception {
+        configure(stack, stack.bootstrapServers());
+        List.of("operations", "events.retry").forEach(topic -> stack.createTopic(topic, 1));
+        String topic = stack.createTopic("events.dlq", 1);
+        KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
+        try (var producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
+            for (String tenant : List.of("north", "south")) {
+                var letter =
+                        new ProducerRecord<>(topic, Bytes.utf8("of-" + tenant).array(), new byte[1]);
+                letter.headers()
+                        .add("ce_partitionkey", Bytes.utf8("order-7").array())
+                        .add("ce_tenantid", Bytes.utf8(tenant).array());
+                producer.send(letter).get();
+            }
+        }
+
+        run(3, "dlq discard --channel events --key order-7");
+        run(3, "dlq skip --channel events --key order-7");
+
+        run(0, "dlq discard --channel events --key order-7 --tenant north");
+        assertThat(run(0, "dlq discard --channel events --key order-7"))
+                .contains("of-south")
+                .doesNotContain("of-north");
+    }
+
     private void configure(Stack stack, String kafka, String... subscriptions) throws IOException {
         ConfigTree tree =
                 new ConfigTree(stack.postgres().port(), stack.database(), kafka).set("namespace", stack.namespace());
