@@ -55,10 +55,16 @@ record AdoptCopyStep(TailraceConfig config, Ownership ownership, Consumer<String
         boolean owned = former.equals(ownership) && adoption.hasSlotOf(ownership);
         boolean started = recorded.get().started();
         DataOrigin origin = DataOrigin.read(connection, config.source().tables());
+        if (origin == DataOrigin.MIXED_IN_NAMESPACE
+                && former.namespace().equals(ownership.namespace())
+                && !isMarked()) {
+            throw new StartRefused("nothing shows that this database is a copy. "
+                    + DataOrigin.doubt(connection, config.source().tables()).orElse(""));
+        }
         boolean hasNewPublication = started && position.isPresent() && hasNewPublication(adoption, position.get());
-        // A restore over a database keeps its slot. The original may be restored too, but never gets another's rows.
+        // A restore over a database keeps its slot. The original may be restored too, but its namespace has no mark.
         boolean isRefreshed = owned
-                && (origin == DataOrigin.MIXED || ((origin == DataOrigin.RESTORED || hasNewPublication) && isMarked()));
+                && (origin == DataOrigin.MIXED || ((origin != DataOrigin.OWN || hasNewPublication) && isMarked()));
         // An owner that has not started takes a position only to finish an interrupted adoption, which left its mark.
         if (owned
                 && !isRefreshed
@@ -75,6 +81,11 @@ record AdoptCopyStep(TailraceConfig config, Ownership ownership, Consumer<String
         if (!owned || started || isRefreshed) {
             if (isRefreshed) {
                 adoption.refuseTakenSlot();
+                if (origin == DataOrigin.MIXED && !isMarked()) {
+                    for (Ownership original : adoption.foreignOwners()) {
+                        requireSeparateFrom(adoption, original);
+                    }
+                }
             } else {
                 requireCopy(adoption, former);
             }
@@ -105,10 +116,15 @@ record AdoptCopyStep(TailraceConfig config, Ownership ownership, Consumer<String
         if (former.namespace().equals(ownership.namespace())) {
             refuseTopicsOf(former);
         } else {
-            refuseDestinationsOf(former);
-            if (!adoption.isBeside(former)) {
-                refuseSuccessorOf(former);
-            }
+            requireSeparateFrom(adoption, former);
+        }
+    }
+
+    /** Checks a copy against an original in another namespace. */
+    private void requireSeparateFrom(CopyAdoption adoption, Ownership original) throws SQLException {
+        refuseDestinationsOf(original);
+        if (!adoption.isBeside(original)) {
+            refuseSuccessorOf(original);
         }
     }
 

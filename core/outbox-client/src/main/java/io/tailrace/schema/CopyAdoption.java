@@ -111,6 +111,16 @@ public final class CopyAdoption {
                 : Optional.empty();
     }
 
+    /** Returns the owners in other namespaces whose data a restore has added to the tables. */
+    public List<Ownership> foreignOwners() throws SQLException {
+        return SchemaJdbc.list(
+                connection,
+                "SELECT namespace, slot, publication FROM %s WHERE namespace <> ?"
+                        .formatted(tables.qualified(TableNames.DATA_ORIGIN)),
+                row -> new Ownership(row.getString(1), row.getString(2), row.getString(3)),
+                ownership.namespace());
+    }
+
     /** Whether this database has the owner's slot. Of all copies, only a copy of the server's files has. */
     public boolean hasSlotOf(Ownership owner) throws SQLException {
         Optional<ExistingSlot> slot = ExistingSlot.read(connection, owner.slot());
@@ -174,8 +184,8 @@ public final class CopyAdoption {
         }
         SchemaJdbc.run(connection, template.fillResource("slot.sql"));
         SchemaJdbc.run(connection, "DELETE FROM " + tables.qualified(TableNames.SOURCE));
-        SchemaJdbc.run(connection, template.fillResource("source.sql"));
         SchemaJdbc.run(connection, template.fill(NEW_ORIGIN));
+        SchemaJdbc.run(connection, template.fillResource("source.sql"));
     }
 
     private void refuseOriginal(Ownership former) throws SQLException {

@@ -107,12 +107,11 @@ public record CopyCheck(
      * @param position as it is stored in Kafka; a damaged one counts as missing
      */
     public Optional<String> doubt(Optional<String> position) {
-        return evidence(position.flatMap(CopyCheck::parse))
+        return mixedData.or(() -> evidence(position.flatMap(CopyCheck::parse))
                 .map(evidence ->
                         "This database may be a copy, because %s. %s. If it replaces the original, start its engine,"
                                         .formatted(evidence, StartRefused.COPY_ADVICE)
-                                + " after tailrace engine recover if tailrace engine check asks for that")
-                .or(() -> mixedData);
+                                + " after tailrace engine recover if tailrace engine check asks for that"));
     }
 
     /** Whether the position was read from another server, or from this one before its last start. */

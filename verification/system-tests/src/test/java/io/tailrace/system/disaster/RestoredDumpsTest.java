@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RestoredDumpsTest {
 
     private static final String ADOPT = "db migrate --adopt-copy";
+    private static final String RECOVER = "engine recover --from-table";
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int REFUSED = 3;
 
@@ -133,6 +134,11 @@ class RestoredDumpsTest {
             assertThat(staging.run(ADOPT)).contains("the cancelled rows were: 1 work");
             assertRunsOnlyNewRows(stack, staging);
             assertThat(staging.run(ADOPT)).contains("nothing to adopt");
+
+            stopEngine(stack, staging.stop(EXECUTOR).stop(ROUTER));
+            restore(stack, dump, "--data-only");
+
+            assertThat(staging.run(ADOPT)).contains("adopted the copy");
         }
     }
 
@@ -146,6 +152,48 @@ class RestoredDumpsTest {
             restore(stack, dump(stack.database()), "--clean");
 
             assertThat(original.run(ADOPT, REFUSED)).contains("may be the original");
+            assertThat(sql(stack.database()).texts("SELECT status FROM tailrace.internal_command"))
+                    .containsExactly("PENDING");
+        }
+    }
+
+    @Test
+    void originalThatMovesByItsDataKeepsItsWork(Stack stack) throws Exception {
+        Path dump = dumpStoppedOriginal(stack);
+        try (TestPipeline moved = pipeline(stack, stack.database())) {
+            moved.run("db migrate");
+            restore(stack, dump, "--data-only", "--disable-triggers");
+
+            assertThat(moved.run(ADOPT, REFUSED)).contains("delete all rows but one", RECOVER);
+            assertThatThrownBy(() -> moved.launch(ENGINE, ENGINE.create(moved.config())))
+                    .hasMessageContaining(RECOVER)
+                    .hasMessageNotContaining(ADOPT);
+
+            sql(stack.database())
+                    .execute(
+                            "DELETE FROM tailrace.data_origin WHERE id <> (SELECT id FROM tailrace.data_origin LIMIT 1)");
+            moved.stop(ENGINE).run("db migrate");
+            moved.run(RECOVER);
+            sql(stack.database()).execute(INSERT.formatted("new"));
+            startExecutor(moved.start(ENGINE, ROUTER));
+
+            await().atMost(TIMEOUT).until(() -> handled.contains("new"));
+            assertThat(handled).containsExactly("old", "new");
+            assertThat(stack.reader().awaitCount(2, TIMEOUT, moved.topics().rawEvents()))
+                    .extracting(record -> TopicReader.text(record.value()))
+                    .containsExactly("\"old\"", "\"new\"");
+        }
+    }
+
+    @Test
+    void dataOfAStoppedOriginalAreNotAdoptedInAnotherNamespace(Stack stack) throws Exception {
+        Path dump = dumpStoppedOriginal(stack);
+        try (TestPipeline renamed = pipeline(stack, stack.database())) {
+            renamed.configure(each -> each.with("namespace", stack.namespace() + "x"))
+                    .run("db migrate");
+            restore(stack, dump, "--data-only", "--disable-triggers");
+
+            assertThat(renamed.run(ADOPT, REFUSED)).contains("may be its successor");
             assertThat(sql(stack.database()).texts("SELECT status FROM tailrace.internal_command"))
                     .containsExactly("PENDING");
         }
@@ -216,6 +264,20 @@ class RestoredDumpsTest {
             return dump("production");
         } finally {
             sql("postgres").execute("DROP DATABASE production WITH (FORCE)");
+        }
+    }
+
+    /** Leaves a position and the published rows in Kafka, and a command that no executor has run. */
+    private static Path dumpStoppedOriginal(Stack stack) throws Exception {
+        try (TestPipeline original = pipeline(stack, stack.database())) {
+            original.run("db migrate");
+            sql(stack.database()).execute(INSERT.formatted("old"));
+            original.start(ENGINE);
+            stack.reader().awaitCount(1, TIMEOUT, original.topics().rawEvents());
+            stopEngine(stack, original);
+            return dump(stack.database());
+        } finally {
+            sql("postgres").execute("DROP DATABASE %s WITH (FORCE)".formatted(stack.database()));
         }
     }
 
