@@ -88,8 +88,8 @@ final class RowBatch {
 
     private static final long MAX_BYTES = 4L << 20;
 
-    /** The SQLSTATE of {@code warn_of_other_name}. */
-    private static final String KEY_OF_ANOTHER_NAME = "01T01";
+    /** The SQLSTATE of the warnings of {@code schedule_command} and {@code declare_schedule}. */
+    private static final String DOUBT = "01T01";
 
     private static final BoundedCache<String, Boolean> LOGGED = new BoundedCache<>(1_000);
 
@@ -233,9 +233,9 @@ final class RowBatch {
         return List.copyOf(results);
     }
 
-    private static void logDoubts(PreparedStatement statement) throws SQLException {
+    static void logDoubts(PreparedStatement statement) throws SQLException {
         for (SQLWarning warning = statement.getWarnings(); warning != null; warning = warning.getNextWarning()) {
-            if (KEY_OF_ANOTHER_NAME.equals(warning.getSQLState())) {
+            if (DOUBT.equals(warning.getSQLState())) {
                 LOGGED.get(String.valueOf(warning.getMessage()), message -> {
                     System.getLogger(Commands.class.getName()).log(System.Logger.Level.WARNING, message);
                     return true;

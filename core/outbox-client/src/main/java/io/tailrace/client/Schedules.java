@@ -52,6 +52,7 @@ public final class Schedules {
                 statement.setString(i + 1, arguments.get(i).orElse(null));
             }
             try (ResultSet row = statement.executeQuery()) {
+                RowBatch.logDoubts(statement);
                 return row.next() && row.getBoolean(1);
             }
         }

@@ -150,6 +150,7 @@ final class Migrator {
         if (scope == Scope.ALL) {
             setReplicaIdentity();
             lock.runWithRetries("repairing the triggers", () -> changes.addAll(Triggers.repair(connection, tables)));
+            lock.runWithRetries("looking for tenants' deduplication keys", this::noticeTenantsKeys);
             lock.runWithTimeout("creating the publication", this::ensurePublication);
             lock.runWithTimeout("creating the slot", this::ensureSlotAndSource);
         }
@@ -241,6 +242,13 @@ final class Migrator {
                         connection,
                         template.fill("SELECT ${schema}.set_replica_identity()"),
                         row -> "set REPLICA IDENTITY FULL on " + row.getString(1))));
+    }
+
+    /** Logical replication copies commands, but not the sequence which says that tenants use deduplication keys. */
+    private void noticeTenantsKeys() throws SQLException {
+        if (SchemaJdbc.exists(connection, template.fill("SELECT WHERE ${schema}.notice_tenants_keys()"))) {
+            changes.add("began to keep the deduplication keys of tenants apart");
+        }
     }
 
     private void ensurePublication() throws SQLException {

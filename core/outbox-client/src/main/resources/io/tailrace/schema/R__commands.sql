@@ -302,6 +302,7 @@ DECLARE
     free_key text := schedule_command.dedup_key;
     stored_key text;
     pair_key text;
+    tenant text := schedule_command.tenant_id;
     -- A key for all tenants also matches the command that was scheduled before the application added the prefix. An older snapshot
     -- could show that command as pending after its run.
     former_key text := CASE WHEN starts_with(free_key, 'tailrace.all:') AND current_setting('transaction_isolation') = 'read committed'
@@ -322,7 +323,27 @@ BEGIN
         RAISE invalid_parameter_value USING MESSAGE =
             'schedule_command: queue needs READ COMMITTED, because an older snapshot can show a finished command as waiting';
     ELSIF on_duplicate = 'queue' THEN
-        pair_key := ${schema}.reserve_dedup_key(free_key, schedule_command.tenant_id);
+        -- 'queue' looks for the tenant's commands before it inserts. An application's BEFORE INSERT trigger for each row (type 7) may
+        -- set the tenant, so a trial row passes such triggers first. zz_tailrace_dedup ends the trial, which undoes their effects.
+        IF EXISTS (SELECT FROM pg_trigger t WHERE t.tgrelid = ${command_text}::regclass AND t.tgtype & 7 = 7 AND t.tgenabled <> 'D'
+                AND t.tgname NOT IN ('fill_command', 'zz_tailrace_dedup')) THEN
+            BEGIN
+                PERFORM set_config('tailrace.trial_depth', (pg_trigger_depth() + 1)::text, true);
+                INSERT INTO ${command} (id, command_name, ordering_key, payload, payload_binary, content_type, headers, run_at,
+                        dedup_key, max_attempts, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
+                    VALUES (wanted, schedule_command.command_name, schedule_command.ordering_key, schedule_command.payload,
+                        schedule_command.payload_binary, schedule_command.content_type, schedule_command.headers,
+                        coalesce(schedule_command.run_at, now()), free_key, schedule_command.max_attempts,
+                        schedule_command.tenant_id, schedule_command.user_id, schedule_command.user_roles,
+                        schedule_command.correlation_id, schedule_command.causation_id, schedule_command.traceparent)
+                    ON CONFLICT DO NOTHING;
+                -- The session has switched triggers off, or one of them has skipped the row.
+                RAISE SQLSTATE 'TR001' USING MESSAGE = concat(tenant);
+            EXCEPTION WHEN SQLSTATE 'TR001' THEN
+                tenant := SQLERRM;
+            END;
+        END IF;
+        pair_key := ${schema}.reserve_dedup_key(free_key, tenant);
     END IF;
     LOOP
         pending := NULL;
@@ -367,7 +388,7 @@ BEGIN
                 RETURN;
             END IF;
             stored_key := CASE WHEN free_key IS NOT NULL THEN current_setting('tailrace.stored_dedup_key') END;
-            -- With 'queue' they differ only if an application's trigger has set the tenant.
+            -- With 'queue' they differ only if an application's trigger has set another tenant than in the trial.
             pair_key := CASE WHEN stored_key = free_key THEN pair_key ELSE stored_key END;
             pending := ${schema}.pending_command(stored_key);
         END IF;

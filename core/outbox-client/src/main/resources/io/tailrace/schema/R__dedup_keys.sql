@@ -6,6 +6,62 @@
 --
 -- The pending commands show which form a tenant has, but those of open transactions are invisible. So whoever makes a command pending
 -- locks a row of dedup_reservation, which states the form. A row that nobody has locked can be deleted, and is derived again.
+--
+-- Reservations cost writes, waits and serialization failures, so they begin only with the first tenant. The sequence dedup_switch is:
+--   unused  No tenant has used a key. Keys are stored as given, under a shared advisory lock that nobody takes exclusively.
+--   a time  Everybody reserves, but transactions with that lock may still be open. Tenants wait for them until that time, in milliseconds.
+--   0       Those transactions have ended.
+
+-- Whether the caller stores its keys as given. Reads the switch again under the lock, because a tenant sets it before it looks for locks.
+-- Locks: advisory (tailrace, unreserved-keys, schema), shared, without waiting.
+CREATE OR REPLACE FUNCTION ${schema}.skips_reservation(p_tenant text) RETURNS boolean
+    LANGUAGE sql VOLATILE
+    RETURN CASE
+        WHEN p_tenant <> '' OR pg_catalog.pg_sequence_last_value(${dedup_switch_text}) IS NOT NULL THEN false
+        WHEN pg_catalog.pg_try_advisory_xact_lock_shared(${schema}.lock_key('tailrace', 'unreserved-keys', ${schema_text}))
+            THEN pg_catalog.pg_sequence_last_value(${dedup_switch_text}) IS NULL
+        ELSE false
+    END;
+
+-- Sets the switch, and returns whether all other transactions that skipped their reservations have ended. It polls for a limited time
+-- instead of waiting for their lock, because they may need one of the caller's locks, or be prepared and stay for days.
+CREATE OR REPLACE FUNCTION ${schema}.begin_reservations() RETURNS boolean
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    patience bigint := coalesce(pg_sequence_last_value(${dedup_switch_text}),
+        setval(${dedup_switch_text}, ${schema}.millis(clock_timestamp() + interval '1 second')));
+    holders integer[];
+BEGIN
+    LOOP
+        -- A prepared transaction has no pid.
+        holders := ARRAY(SELECT coalesce(l.pid, 0) FROM pg_locks l JOIN pg_database d ON d.oid = l.database
+            WHERE l.locktype = 'advisory' AND d.datname = current_database() AND l.objsubid = 1
+                AND l.classid::bigint << 32 | l.objid::bigint = ${schema}.lock_key('tailrace', 'unreserved-keys', ${schema_text}));
+        IF cardinality(holders) = 0 THEN
+            PERFORM setval(${dedup_switch_text}, 0);
+        END IF;
+        EXIT WHEN pg_backend_pid() = ALL (holders) OR ${schema}.millis(clock_timestamp()) > patience;
+        PERFORM pg_sleep(0.01);
+    END LOOP;
+    RETURN pg_backend_pid() = ALL (holders);
+END
+$sql$;
+
+-- Sets the switch for commands that have not passed the trigger, because they are older or came by logical replication. Returns
+-- whether it did.
+CREATE OR REPLACE FUNCTION ${schema}.notice_tenants_keys() RETURNS boolean
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    IF pg_sequence_last_value(${dedup_switch_text}) IS NOT NULL THEN
+        RETURN false;
+    ELSIF NOT EXISTS (SELECT FROM ${command} c WHERE c.status = 'PENDING' AND c.dedup_key IS NOT NULL AND c.tenant_id <> ''
+            AND c.dedup_key !~ '^(tailrace[.]next:)?tailrace[.]all:') THEN
+        RETURN false;
+    END IF;
+    PERFORM ${schema}.begin_reservations();
+    RETURN true;
+END
+$sql$;
 
 -- Whether the pending commands allow a tenant the plain form: none has its scoped form, and no other tenant's has the plain one.
 CREATE OR REPLACE FUNCTION ${schema}.may_use_plain_key(p_plain text, p_scoped text, p_tenant text) RETURNS boolean
@@ -34,9 +90,13 @@ DECLARE
     scoped text := 'tailrace.tenant:' || replace(replace(tenant, '%', '%25'), ':', '%3A') || ':' || plain;
     hash bytea := sha256(convert_to(scoped, 'UTF8'));
     is_plain boolean;
+    -- False while another transaction may have the plain form without a reservation.
+    sees_all boolean := true;
 BEGIN
-    IF p_key IS NULL OR starts_with(plain, 'tailrace.all:') THEN
+    IF p_key IS NULL OR starts_with(plain, 'tailrace.all:') OR ${schema}.skips_reservation(tenant) THEN
         RETURN p_key;
+    ELSIF tenant <> '' AND pg_sequence_last_value(${dedup_switch_text}) IS DISTINCT FROM 0 THEN
+        sees_all := ${schema}.begin_reservations();
     END IF;
     LOOP
         SELECT r.plain_hash IS NOT NULL INTO is_plain FROM ${schema}.dedup_reservation r WHERE r.scoped_hash = hash FOR KEY SHARE;
@@ -44,7 +104,7 @@ BEGIN
         -- Reserves first and looks at the commands afterwards, when nobody else can add one in either form.
         INSERT INTO ${schema}.dedup_reservation VALUES (hash, sha256(convert_to(plain, 'UTF8'))) ON CONFLICT DO NOTHING;
         IF FOUND THEN
-            is_plain := ${schema}.may_use_plain_key(plain, scoped, tenant);
+            is_plain := sees_all AND ${schema}.may_use_plain_key(plain, scoped, tenant);
             EXIT WHEN is_plain;
             UPDATE ${schema}.dedup_reservation r SET plain_hash = NULL WHERE r.scoped_hash = hash;
         ELSE
@@ -58,14 +118,18 @@ BEGIN
 END
 $sql$;
 
--- The trigger zz_tailrace_dedup. It is apart from fill_command, because it needs the owner's privileges. The setting tells
--- schedule_command the key of a row that ON CONFLICT has skipped.
-CREATE OR REPLACE FUNCTION ${schema}.scope_dedup_key() RETURNS trigger
-    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+-- The trigger zz_tailrace_dedup. It is apart from fill_command, because it needs the owner's privileges. It tells schedule_command the
+-- tenant of a trial row by an error, and the key of a row that ON CONFLICT has skipped by a setting. Every name MUST be qualified, as
+-- R__inserts.sql explains.
+CREATE OR REPLACE FUNCTION ${schema}.scope_dedup_key() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $sql$
 BEGIN
-    IF NEW.status = 'PENDING' THEN
-        NEW.dedup_key := set_config('tailrace.stored_dedup_key', ${schema}.reserve_dedup_key(NEW.dedup_key, NEW.tenant_id), true);
+    IF pg_catalog.current_setting('tailrace.trial_depth', true) OPERATOR(pg_catalog.=) pg_catalog.pg_trigger_depth()::pg_catalog.text THEN
+        RAISE SQLSTATE 'TR001' USING MESSAGE = pg_catalog.concat(NEW.tenant_id);
     END IF;
+    IF NEW.status OPERATOR(pg_catalog.=) 'PENDING' AND NOT ${schema}.skips_reservation(NEW.tenant_id) THEN
+        NEW.dedup_key := ${schema}.reserve_dedup_key(NEW.dedup_key, NEW.tenant_id);
+    END IF;
+    NEW.dedup_key := pg_catalog.set_config('tailrace.stored_dedup_key', NEW.dedup_key, true);
     RETURN NEW;
 END
 $sql$;

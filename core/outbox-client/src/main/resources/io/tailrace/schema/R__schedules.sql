@@ -125,10 +125,14 @@ BEGIN
         RETURN 'CREATED';
     ELSIF stored.digest = d.digest THEN
         RETURN 'UNCHANGED';
-    ELSIF stored.tenant_id <> d.tenant_id THEN
+    ELSIF stored.tenant_id <> coalesce(d.tenant_id, '') THEN
         RAISE unique_violation USING
             MESSAGE = format('declare_schedule: schedule %s belongs to another tenant, which would lose it', d.name),
-            HINT = 'Put the tenant into the name. To move the schedule to this tenant, call remove_schedule first.';
+            HINT = 'Put the tenant into the name. To take the schedule from its tenant, call remove_schedule first.';
+    ELSIF stored.tenant_id IS NULL AND d.tenant_id IS NOT NULL THEN
+        -- Often an application adds the tenant to its own schedule. The Java client logs this SQLSTATE.
+        RAISE WARNING USING ERRCODE = '01T01', MESSAGE = format('declare_schedule: schedule %s had no tenant, and now runs only for '
+            'a tenant. If both must run, declare them again, with the tenant in the name.', d.name);
     END IF;
     PERFORM ${schema}.change_schedule(d);
     RETURN 'CHANGED';

@@ -60,5 +60,7 @@ BEGIN
     FOR repair IN SELECT statement FROM ${schema}.trigger_repairs() WHERE relation <> format('%I.delivery', ${schema_text})::regclass LOOP
         EXECUTE repair;
     END LOOP;
+    -- After the triggers, because creating zz_tailrace_dedup waits for the writers that have not passed it.
+    PERFORM ${schema}.notice_tenants_keys();
 END
 $sql$;

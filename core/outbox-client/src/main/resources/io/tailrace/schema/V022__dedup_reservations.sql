@@ -10,10 +10,15 @@ CREATE INDEX ON ${schema}.dedup_reservation (reserved_at);
 
 COMMENT ON TABLE ${schema}.dedup_reservation IS 'Keeps the equal dedup_keys of different tenants apart.';
 
--- If an administrator runs the upgrade, the owner of the functions must still be able to use the table.
+-- A sequence, because every transaction must see its newest value, whatever its snapshot.
+CREATE SEQUENCE ${schema}.dedup_switch MINVALUE 0;
+
+COMMENT ON SEQUENCE ${schema}.dedup_switch IS 'Unused until a command has both a dedup_key and a tenant.';
+
+-- If an administrator runs the upgrade, the owner of the functions must still be able to use both.
 DO $sql$
 BEGIN
-    EXECUTE pg_catalog.format('ALTER TABLE %I.dedup_reservation OWNER TO %s', ${schema_text},
+    EXECUTE pg_catalog.format('ALTER TABLE %1$I.dedup_reservation OWNER TO %2$s; ALTER SEQUENCE %1$I.dedup_switch OWNER TO %2$s', ${schema_text},
         (SELECT f.proowner::regrole FROM pg_catalog.pg_proc f WHERE f.oid = pg_catalog.format('%I.new_id()', ${schema_text})::regprocedure));
 END
 $sql$;

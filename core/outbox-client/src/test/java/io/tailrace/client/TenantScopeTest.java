@@ -7,6 +7,7 @@ import static io.tailrace.client.ClientTestDatabase.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TestSize;
@@ -134,23 +135,104 @@ class TenantScopeTest {
     void theTenantMayComeFromAnApplicationsTrigger() throws SQLException {
         stack.execute("""
                 CREATE FUNCTION set_tenant() RETURNS trigger LANGUAGE plpgsql AS $$
-                    BEGIN NEW.tenant_id := current_setting('app.tenant'); RETURN NEW; END $$;
+                    BEGIN NEW.tenant_id := nullif(current_setting('app.tenant'), ''); RETURN NEW; END $$;
                 CREATE TRIGGER trg_tenant BEFORE INSERT ON tailrace.internal_command FOR EACH ROW EXECUTE FUNCTION set_tenant()""");
         for (String mode : MODES) {
-            for (String tenant : List.of("north", "south", "north", "south")) {
+            for (String tenant : List.of("", "north", "south", "", "north", "south")) {
                 rows(sql, "SELECT set_config('app.tenant', '" + tenant + "', false)");
                 schedule(mode, mode, "");
             }
-            assertThat(rows(sql, PENDING)).containsExactly("north", "south");
+            assertThat(rows(sql, PENDING)).as(mode).containsExactly("", "north", "south");
             setStatus("COMPLETED", "true");
         }
+    }
+
+    @Test
+    void queueLeavesOneEffectOfAnApplicationsTriggerAndStoresItsKeyAsGiven() throws SQLException {
+        stack.execute("""
+                CREATE TABLE audit (id uuid);
+                CREATE FUNCTION set_tenant() RETURNS trigger LANGUAGE plpgsql AS $$
+                    BEGIN INSERT INTO public.audit VALUES (NEW.id); NEW.tenant_id := 'north'; RETURN NEW; END $$;
+                CREATE TRIGGER trg_tenant BEFORE INSERT ON tailrace.internal_command FOR EACH ROW EXECUTE FUNCTION set_tenant()""");
+
+        assertThat(schedule("x", "queue", "")).isEqualTo("SCHEDULED");
+        assertThat(schedule("x", "queue", "")).isEqualTo("IGNORED");
+
+        assertThat(rows(sql, "SELECT c.dedup_key FROM audit LEFT JOIN tailrace.internal_command c USING (id)"))
+                .containsExactly("x");
+    }
+
+    @Test
+    void anApplicationWithoutTenantsNeitherConflictsNorWaitsNorReserves() throws SQLException {
+        rows(sql, INSERT.formatted("tailrace.all:rates", "north"));
+        schedule("x", "ignore", "");
+        ClientTestDatabase.migrate(stack, TableNames.DEFAULT);
+        try (Connection first = begin(stack);
+                Connection second = begin(stack)) {
+            first.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            rows(first, PENDING);
+            expireReservations();
+            assertThat(rows(first, SCHEDULE.formatted("x", "ignore", ""))).containsExactly("IGNORED");
+            assertThat(rows(second, SCHEDULE.formatted("x", "queue", ""))).containsExactly("IGNORED");
+            first.commit();
+            second.commit();
+
+            for (Connection each : List.of(first, second)) {
+                each.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+                rows(each, INSERT.formatted(UUID.randomUUID(), ""));
+            }
+            first.commit();
+            second.commit();
+        }
+        assertThat(rows(sql, "SELECT FROM tailrace.dedup_reservation")).isEmpty();
+    }
+
+    @Test
+    void theFirstTenantKeepsClearOfAnOpenTransactionWithoutOne() throws SQLException {
+        try (Connection open = begin(stack);
+                Connection north = begin(stack)) {
+            rows(open, INSERT.formatted("x", ""));
+            assertThat(rows(open, INSERT.formatted("y", "south"))).containsExactly("y");
+
+            assertThat(rows(north, INSERT.formatted("x", "north"))).containsExactly("tailrace.tenant:north:x");
+            north.commit();
+            open.commit();
+        }
+        assertThat(schedule("x", "ignore", "")).isEqualTo("IGNORED");
+        assertThat(schedule("x", "ignore", "north")).isEqualTo("IGNORED");
+        assertThat(rows(sql, INSERT.formatted("z", "north"))).containsExactly("z");
+    }
+
+    @Test
+    void anOlderSnapshotDoesNotHideTheFirstTenant() throws SQLException {
+        try (Connection older = begin(stack)) {
+            older.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            rows(older, PENDING);
+            rows(sql, INSERT.formatted("x", "north"));
+
+            assertThatThrownBy(() -> rows(older, INSERT.formatted("x", "")))
+                    .hasMessageContaining("could not serialize");
+            older.rollback();
+            assertThat(rows(older, INSERT.formatted("x", ""))).containsExactly("tailrace.tenant::x");
+        }
+    }
+
+    /** Logical replication brings rows in this way, and leaves sequences behind. */
+    @Test
+    void aMigrationNoticesATenantsCommandThatPassedNoTrigger() throws SQLException {
+        stack.execute("SET session_replication_role = replica; " + INSERT.formatted("x", "north"));
+
+        ClientTestDatabase.migrate(stack, TableNames.DEFAULT);
+
+        assertThat(schedule("x", "ignore", "")).isEqualTo("SCHEDULED");
+        assertThat(schedule("x", "ignore", "north")).isEqualTo("IGNORED");
     }
 
     @Test
     void racingTenantsNeitherShareNorDoubleACommand() throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
-            List<Future<Boolean>> writers = Stream.of("north", "north", "south", "south")
+            List<Future<Boolean>> writers = Stream.of("", "", "north", "north", "south")
                     .map(tenant -> threads.submit(() -> scheduleRepeatedly(tenant)))
                     .toList();
             while (!writers.stream().allMatch(Future::isDone)) {
@@ -179,11 +261,17 @@ class TenantScopeTest {
 
     @Test
     void aScheduleIsNotTakenFromItsTenant() throws SQLException {
-        String declare = "SELECT tailrace.declare_schedule('nightly', 'report', '%s', tenant_id => '%s')";
-        rows(sql, declare.formatted("@daily", "north"));
+        String declare = "SELECT tailrace.declare_schedule('nightly', 'report', '%s', tenant_id => nullif('%s', ''))";
+        rows(sql, declare.formatted("@daily", ""));
+        try (Statement statement = sql.createStatement()) {
+            statement.execute(declare.formatted("@daily", "north"));
+            assertThat((Throwable) statement.getWarnings()).hasMessageContainingAll("nightly", "had no tenant");
+        }
 
-        assertThatThrownBy(() -> rows(sql, declare.formatted("@daily", "south")))
-                .hasMessageContainingAll("another tenant", "into the name");
+        for (String other : List.of("south", "")) {
+            assertThatThrownBy(() -> rows(sql, declare.formatted("@daily", other)))
+                    .hasMessageContainingAll("another tenant", "into the name");
+        }
         assertThat(rows(sql, declare.formatted("@hourly", "north"))).containsExactly("CHANGED");
     }
 
@@ -195,7 +283,7 @@ class TenantScopeTest {
                                 SCHEDULE.replace("outcome", "scheduled").formatted("x", "ignore", tenant))
                         .get(0);
                 connection.commit();
-                assertThat(rows(connection, "SELECT tenant_id FROM tailrace.internal_command WHERE id = '" + id + "'"))
+                assertThat(rows(connection, PENDING.replace("status = 'PENDING'", "id = '" + id + "'")))
                         .containsExactly(tenant);
                 assertThat(rows(connection, PENDING)).doesNotHaveDuplicates();
             }

@@ -29,7 +29,7 @@ class LeanTablesTest {
     /** Begins with the empty word. */
     private static final String PATH_FREE_WORDS =
             " BEGIN END IF THEN RETURN PERFORM INSERT INTO VALUES IS NOT NULL AND OR"
-                    + " NEW TG_OP TG_TABLE_SCHEMA TG_TABLE_NAME greatest interval";
+                    + " NEW TG_OP TG_TABLE_SCHEMA TG_TABLE_NAME greatest interval RAISE SQLSTATE USING true :: :=";
 
     @Test
     void upgradeKeepsTheReleasedFormUntilTheStep(Stack stack) throws Exception {
@@ -175,12 +175,13 @@ class LeanTablesTest {
                     SELECT prosrc FROM pg_proc
                     WHERE pronamespace = 'tailrace'::regnamespace AND prosecdef AND proconfig IS NULL""");
 
-            assertThat(bodies).hasSize(2);
+            assertThat(bodies).hasSize(3);
             for (String body : bodies) {
                 String code = body.replaceAll("--.*|'[^']*'|OPERATOR\\(pg_catalog\\.[^)]+\\)", " ")
                         .replaceAll("(NEW|pg_catalog|\"tailrace\")\\.\\w+", " ");
                 // What is left of the syntax looks up no name. A CASE with an operand would.
-                assertThat(code.replaceAll("CASE WHEN|\\b\\d+\\b", " ").split("[\\s(),;]+", -1))
+                assertThat(code.replaceAll("CASE WHEN|MESSAGE =|\\b\\d+\\b", " ")
+                                .split("[\\s(),;]+", -1))
                         .isSubsetOf(PATH_FREE_WORDS.split(" ", -1));
             }
         }

@@ -90,6 +90,23 @@ class UpgradeTest {
         }
     }
 
+    /** An application's start migrates in this way, without the later steps of {@code db migrate}. */
+    @Test
+    void tenantsPendingCommandSwallowsNoOtherAfterTheUpgrade(Stack stack) throws Exception {
+        String schedule = "SELECT outcome FROM tailrace.schedule_command('reindex', 'x', 'ignore', tenant_id => %s)";
+        try (Connection connection = stack.connect()) {
+            connection.setAutoCommit(false);
+            installRelease(connection, Scope.ALL, LATEST_RELEASE);
+            SchemaTestDatabase.rows(connection, schedule.formatted("'north'"));
+            connection.setAutoCommit(true);
+
+            SchemaUpdate.of("shop").withoutSlot().run(connection);
+        }
+        assertThat(SchemaTestDatabase.value(stack, schedule.formatted("NULL"))).isEqualTo("SCHEDULED");
+        assertThat(SchemaTestDatabase.value(stack, schedule.formatted("'north'")))
+                .isEqualTo("IGNORED");
+    }
+
     @Test
     void releasedFilesChangeOnlyWithHigherRevision() throws IOException {
         List<MigrationHistory.Entry> released = Pattern.compile("checksum\\) VALUES \\((\\d+), '(\\w+)', '(\\w+)'")
