@@ -59,6 +59,7 @@ class TypeChoiceTest {
             message A {} message SalesPaidEvent {} message Unpaid {}                   | SalesPaidEvent | false
             message Sale { Undo.E a = 1; } message Undo { E b = 1; enum E { NEW = 0; } } | Sale         | true
             message PaidEvent { int32 a = 1; } message Paid { int32 a = 1; }           | Paid           | true
+            message Sale { PaidData.E a = 1; } message PaidData { E b = 1; enum E { A = 0; } } | Sale   | true
             message Sale {} message Refund {}                                          | Sale           | true
             message Line {} message Sale { Line a = 1; }                               | Line           | true
             message Sale {} message PaidEvent { Sale a = 1; }                          | Sale           | true
@@ -94,6 +95,7 @@ class TypeChoiceTest {
             message Paid {} message PaidV2 {}                  | Paid      | true
             message PaidEvent {} message PaidEventV2 {}        | PaidEvent | true
             message A {} message PaidV2 {}                     | A         | true
+            message A {} message PaidEvent {} message PaidV2 {} | PaidEvent | true
             message PaidV2 {} message PaidV3 {}                | PaidV3    | false
             message PaidV1 {} message Paid {} message PaidV4 {} | Paid     | false
             """)
@@ -102,6 +104,41 @@ class TypeChoiceTest {
 
         assertThat(contract.recordName()).isEqualTo("shop." + chosen);
         assertThat(contract.doubt().isPresent()).isEqualTo(isInDoubt);
+    }
+
+    @Test
+    void eventsMayShareATypeThatUsesAllOthers() throws Exception {
+        String text = PROTO3 + """
+                message AccountChange { string id = 1; Account.Kind kind = 2; }
+                message Account { string id = 1; enum Kind { A = 0; } }""";
+
+        assertThat(load("bank.opened.v1.proto", text, "bank.closed.v1.proto", text)
+                        .all())
+                .allMatch(each -> each.recordName().equals("shop.AccountChange")
+                        && each.doubt().isPresent());
+        assertThat(problems("bank.opened.v1.proto", text, "bank.account-change.v1.proto", text))
+                .hasSize(1);
+    }
+
+    @Test
+    void aSuffixedRivalInAnImportOnlyRaisesADoubt() throws Exception {
+        String text = EVENTS + "message OrderCancelled {}";
+
+        Contracts loaded = load("sales.order-cancelled.v1.proto", "import 'shop/e.proto';", "shop/e.proto", text);
+
+        assertInDoubt(loaded.all().get(0), "shop.OrderCancelled");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            message Paid { string a = 1 [(confluent.field_meta).tags = 'PII']; }                    | true
+            message Paid { string a = 1 [(confluent.field_meta) = { doc: 'a', tags: ['PII'] }]; }   | true
+            message Paid { repeated string tags = 1 [(confluent.field_meta) = { doc: 'a' }]; }      | false
+            message Paid {} message Undone { string a = 1 [(confluent.field_meta).tags = 'PII']; }  | false
+            """)
+    void onlyTheTagsOfTheChosenTypeCount(String messages, boolean hasTags) throws Exception {
+        assertThat(load("sales.paid.v1.proto", PROTO3 + messages).all().get(0).hasTags())
+                .isEqualTo(hasTags);
     }
 
     @Test

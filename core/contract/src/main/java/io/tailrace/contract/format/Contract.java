@@ -26,6 +26,11 @@ public interface Contract {
         return fingerprint();
     }
 
+    /** Whether the files have Confluent's tags, by which a registry's rule selects the fields to encrypt. */
+    default boolean hasTags() {
+        return false;
+    }
+
     /** The {@code content-type} of an encoded record. */
     String contentType();
 

@@ -12,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -52,7 +53,7 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
             throw new InvalidContractException("%s: the file does not show which of %s is the event's type; %s"
                     .formatted(root, list(named.isEmpty() ? all : named), FIX));
         }
-        return named.get(0).compile();
+        return choice.compileNamed(named.get(0), all, FIX);
     }
 
     @Override
@@ -67,10 +68,19 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
 
     @Override
     public Set<String> contents() {
-        Set<String> names = usedTypes();
         // Many files wrap an enum or a part in a message without fields, only to give it a scope.
+        return usedTypesWithScopes(scope -> scope.getFields().isEmpty());
+    }
+
+    @Override
+    public Set<String> contentsAndScopes() {
+        return usedTypesWithScopes(scope -> true);
+    }
+
+    private Set<String> usedTypesWithScopes(Predicate<Descriptor> counts) {
+        Set<String> names = usedTypes();
         types.all().stream()
-                .filter(scope -> scope.getFields().isEmpty() && isOrDeclaresAny(scope, names))
+                .filter(scope -> counts.test(scope) && isOrDeclaresAny(scope, names))
                 .map(Descriptor::getFullName)
                 .toList()
                 .forEach(names::add);

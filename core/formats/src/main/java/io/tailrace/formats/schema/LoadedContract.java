@@ -52,6 +52,13 @@ public record LoadedContract(String name, int version, String file, Format forma
     }
 
     @Override
+    public boolean hasTags() {
+        return compiled.source().texts().stream()
+                .anyMatch(text ->
+                        UnappliedRules.hasTags(text) && UnappliedRules.hasTags(compiled.withoutUnusedTypes(text)));
+    }
+
+    @Override
     public String contentType() {
         return format.contentType();
     }

@@ -46,6 +46,11 @@ public final class TypeChoice {
         /** The full names of this type and of all that it contains, directly or not. */
         Set<String> contents();
 
+        /** The same, and those that only declare one of them. */
+        default Set<String> contentsAndScopes() {
+            return contents();
+        }
+
         /** Empty if the type is invalid. */
         List<String> secretPaths();
 
@@ -76,6 +81,7 @@ public final class TypeChoice {
     public Compiled compile(List<? extends Candidate> own, List<? extends Candidate> imported, String fix)
             throws InvalidContractException {
         List<? extends Candidate> named = namedLikeTheEvent(own);
+        List<? extends Candidate> rivals = rivalsIn(own);
         Optional<? extends Candidate> exact =
                 named.stream().filter(this::isExact).findFirst();
         if (exact.isPresent()) {
@@ -83,25 +89,31 @@ public final class TypeChoice {
             List<? extends Candidate> ofOtherEvents = named.stream()
                     .filter(each -> isExact(each) || !hasOnlySuffix(each))
                     .toList();
-            return named.size() == 1
+            return rivals.size() == 1
                     ? exact.get().compile()
-                    : assume(exact.get(), named, fix, sharesAField(exact.get(), ofOtherEvents));
+                    : assume(exact.get(), rivals, fix, sharesAField(exact.get(), ofOtherEvents));
         }
         Candidate leading = own.get(0);
         if (named.isEmpty()) {
-            return compileUnnamed(own, namedLikeTheEvent(imported), fix);
+            return compileUnnamed(own, rivalsIn(imported), fix);
         }
-        if (named.contains(leading) && containsAll(leading, named)) {
-            return leading.compile();
+        if (named.contains(leading) && usesAll(leading, named)) {
+            return containsAll(leading, rivals) ? leading.compile() : assume(leading, rivals, fix, false);
         }
-        // If either contains the other, the payloads may have the shape of either.
+        // If either uses the other, the payloads may have the shape of either.
         if (named.size() == 1 && !areNested(leading, named.get(0))) {
-            return named.get(0).compile();
+            return compileNamed(named.get(0), own, fix);
         }
-        boolean isConfusable = sharesAField(leading, named);
-        return containsAll(leading, own) && !isConfusable && !isNamedLikeAnotherEvent(leading)
-                ? envelope(leading, named)
-                : assume(leading, named, fix, isConfusable);
+        return containsAll(leading, own) && !sharesAField(leading, rivals) && !isNamedLikeAnotherEvent(leading)
+                ? envelope(leading, rivals)
+                : assume(leading, rivals, fix, sharesAField(leading, named));
+    }
+
+    /** Compiles the only type that is {@linkplain #namedLikeTheEvent named like the event}, or the only one at all. */
+    public Compiled compileNamed(Candidate named, List<? extends Candidate> all, String fix)
+            throws InvalidContractException {
+        List<? extends Candidate> rivals = rivalsIn(all);
+        return rivals.size() > 1 ? assume(named, rivals, fix, false) : named.compile();
     }
 
     /** No type of the contract's own file is named like the event. */
@@ -111,7 +123,8 @@ public final class TypeChoice {
         List<Candidate> all = new ArrayList<>(own);
         all.addAll(imported);
         if (!containsAll(leading, own)) {
-            return assume(leading, all, fix, sharesAField(leading, own));
+            boolean mayBeShared = usesAll(leading, own) && !isNamedLikeAnotherEvent(leading);
+            return assume(leading, all, fix, !mayBeShared && sharesAField(leading, own));
         }
         // Several events may rightly share a type that contains its whole file, so these doubts stop no process.
         if (all.size() > 1 && isNamedLikeAnotherEvent(leading)) {
@@ -126,10 +139,22 @@ public final class TypeChoice {
     }
 
     /**
-     * Returns the types with a name such as OrderPlaced, SalesOrderPlacedEvent or OrderPlacedV2. A name with a suffix does
-     * not count if its type wraps the type with the exact name, or is a part of it.
+     * Returns the types with a name such as OrderPlaced, SalesOrderPlacedEvent or OrderPlacedV2. Beside the exact name,
+     * only a name with the contract's version or with more segments of the event's name counts.
      */
     public <T extends Candidate> List<T> namedLikeTheEvent(List<T> all) {
+        boolean hasExact = all.stream().anyMatch(this::isExact);
+        return all.stream()
+                .filter(each -> versionOf(each) == version
+                        || (versionOf(each) == NO_VERSION && (!hasExact || isExact(each) || !hasOnlySuffix(each))))
+                .toList();
+    }
+
+    /**
+     * Returns the types that are named like the event, and those that raise a doubt but never change the choice or stop a
+     * process. These have an earlier version, or add a suffix to the exact name without being nested with its type.
+     */
+    private <T extends Candidate> List<T> rivalsIn(List<T> all) {
         boolean hasUnversioned = all.stream().anyMatch(each -> versionOf(each) == NO_VERSION);
         boolean hasOwnVersion = all.stream().anyMatch(each -> versionOf(each) == version);
         // An event can get a new version and keep its type, so for version 3, PaidV2 is as likely as Paid.
@@ -185,8 +210,14 @@ public final class TypeChoice {
         return parts.stream().allMatch(each -> contents.contains(each.fullName()));
     }
 
+    /** Unlike {@link #containsAll}, it is enough to use a type that is declared inside the part. */
+    private static boolean usesAll(Candidate type, List<? extends Candidate> parts) {
+        Set<String> used = type.contentsAndScopes();
+        return parts.stream().allMatch(each -> used.contains(each.fullName()));
+    }
+
     private static boolean areNested(Candidate one, Candidate other) {
-        return one.contents().contains(other.fullName()) || other.contents().contains(one.fullName());
+        return usesAll(one, List.of(other)) || usesAll(other, List.of(one));
     }
 
     private static Pattern namesOf(String event) {
