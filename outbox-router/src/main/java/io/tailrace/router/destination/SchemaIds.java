@@ -62,13 +62,6 @@ public final class SchemaIds implements SchemaLookup {
 
     private record Key(String topic, String file) {}
 
-    /** What the registry has said about the rules of a schema. */
-    private enum Rules {
-        UNKNOWN,
-        HARMLESS,
-        CHANGE_PAYLOAD
-    }
-
     /** A contract on one topic. Only the checking thread uses the fields that are not volatile. */
     private static final class Entry {
         private final String topic;
@@ -81,10 +74,7 @@ public final class SchemaIds implements SchemaLookup {
 
         private volatile long requestedAt;
 
-        /** False while only dead letters have asked, because no row then waits for the id. */
-        private volatile boolean isNeeded;
-
-        private volatile Rules rules = Rules.UNKNOWN;
+        private boolean isRefused;
         private String loggedWarning = "";
         private long checkedAt;
 
@@ -103,34 +93,42 @@ public final class SchemaIds implements SchemaLookup {
             this.createdAt = now;
             this.requestedAt = now;
         }
-
-        private boolean holdsUpRows() {
-            return isNeeded && status instanceof Unavailable;
-        }
     }
 
     private final Source source;
     private final RouterMetrics metrics;
     private final InstantSource clock;
     private final Runnable onNeeded;
+    private final RuleAnswers answers;
+    private long answersReadAt;
     private final Map<Key, Entry> entries = new ConcurrentHashMap<>();
 
     /** Whether the last request to confirm an id failed. */
     private boolean isUnreachable;
 
-    /** @param onNeeded runs when a row needs a schema that has not been checked */
+    /**
+     * Blocks to read the store, so that the first dead letter already respects the rules that were known before a restart.
+     *
+     * @param onNeeded runs when a row needs a schema that has not been checked
+     */
     public SchemaIds(Source source, RouterMetrics metrics, InstantSource clock, Runnable onNeeded) {
         this.source = source;
         this.metrics = metrics;
         this.clock = clock;
         this.onNeeded = onNeeded;
+        this.answers = new RuleAnswers(source.store(), source.url());
+        this.answersReadAt = clock.millis();
+        answers.read();
     }
 
     @Override
     public SchemaStatus of(String topic, Contract contract) {
-        Entry entry = entryOf(topic, contract);
-        if (!entry.isNeeded) {
-            entry.isNeeded = true;
+        Key key = new Key(topic, contract.file());
+        Entry entry = entries.get(key);
+        if (entry == null) {
+            entry = entries.computeIfAbsent(
+                    key, any -> new Entry(topic, contract, source.subjects().apply(topic, contract), clock.millis()));
+            onNeeded.run();
         }
         SchemaStatus status = entry.status;
         if (status instanceof Known) {
@@ -143,24 +141,8 @@ public final class SchemaIds implements SchemaLookup {
     }
 
     @Override
-    public boolean mayNeedEncryption(String topic, Contract contract) {
-        return entryOf(topic, contract).rules != Rules.HARMLESS;
-    }
-
-    @Override
-    public boolean mayHaveRules() {
-        return true;
-    }
-
-    private Entry entryOf(String topic, Contract contract) {
-        Key key = new Key(topic, contract.file());
-        Entry entry = entries.get(key);
-        if (entry == null) {
-            entry = entries.computeIfAbsent(
-                    key, any -> new Entry(topic, contract, source.subjects().apply(topic, contract), clock.millis()));
-            onNeeded.run();
-        }
-        return entry;
+    public Map<String, Rules> rulesOf(Contract contract) {
+        return answers.of(contract);
     }
 
     /** Checks the schema that needs it most, and returns false if none is due. Blocks for the registry and the store. */
@@ -172,9 +154,13 @@ public final class SchemaIds implements SchemaLookup {
                 .min(Comparator.comparing((Entry each) -> each.status != null)
                         .thenComparingLong(each -> each.checkedAt));
         next.ifPresent(this::check);
+        if (hasPassed(answersReadAt, CONFIRM_INTERVAL)) {
+            answers.read();
+            answersReadAt = clock.millis();
+        }
         metrics.schemas(
                 entries.values().stream()
-                        .filter(Entry::holdsUpRows)
+                        .filter(each -> each.status instanceof Unavailable)
                         .map(each -> each.topic)
                         .collect(Collectors.toSet()),
                 entries.values().stream()
@@ -185,7 +171,6 @@ public final class SchemaIds implements SchemaLookup {
 
     Optional<String> describeUnavailable() {
         List<String> missing = entries.values().stream()
-                .filter(Entry::holdsUpRows)
                 .flatMap(each -> Optional.ofNullable(each.status).stream()
                         .filter(Unavailable.class::isInstance)
                         .map(status -> "%s in subject %s: %s"
@@ -275,8 +260,8 @@ public final class SchemaIds implements SchemaLookup {
         List<RegistryRule> rules = source.registry().rules(entry.subject, id, entry.contract);
         Optional<String> refusal = RegistryRule.refusal(rules);
         if (refusal.isPresent()) {
-            if (entry.rules != Rules.CHANGE_PAYLOAD) {
-                entry.rules = Rules.CHANGE_PAYLOAD;
+            if (!entry.isRefused) {
+                entry.isRefused = true;
                 entry.requestedAt = clock.millis();
                 LOG.warn(
                         "Schema cannot be used: subject={} contract={}; its rows wait without using an attempt, other"
@@ -288,11 +273,14 @@ public final class SchemaIds implements SchemaLookup {
             entry.status = new Unavailable(entry.subject, refusal.get());
             // Otherwise an outage of the registry would bring the stored id back.
             id.ifPresent(entry.withdrawn::add);
-            store(entry, "");
+            answers.setRefused(entry.topic, entry.contract);
+            // The id's own key stays, because it also serves the other contracts of this schema.
+            storeVerdict(entry, "");
             return false;
         }
         // A schema that is not registered yet may still inherit the registry's default rules.
-        entry.rules = id.isPresent() ? Rules.HARMLESS : Rules.UNKNOWN;
+        answers.setAccepted(entry.topic, entry.contract, id.isPresent());
+        entry.isRefused = false;
         String warning = RegistryRule.warning(rules);
         if (!warning.isEmpty() && !warning.equals(entry.loggedWarning)) {
             LOG.warn("{}: subject={} contract={}", warning, entry.subject, entry.contract.file());
@@ -331,8 +319,6 @@ public final class SchemaIds implements SchemaLookup {
                     id,
                     cause);
         }
-        // Only an id whose rules were harmless stays stored.
-        entry.rules = Rules.HARMLESS;
         entry.isAnswered = false;
         entry.status = new Known(id);
     }
@@ -369,6 +355,11 @@ public final class SchemaIds implements SchemaLookup {
     }
 
     private OptionalInt storedId(Entry entry) {
+        if (source.store().get(verdictKey(entry)).equals(Optional.of(""))
+                || answers.of(entry.contract).get(entry.topic) == Rules.CHANGE_PAYLOAD) {
+            return OptionalInt.empty();
+        }
+        // The id comes from the shared key, so that its loss counts whichever contract or router has noticed it.
         return source.store().get(storeKey(entry)).filter(text -> text.matches("[0-9]{1,10}")).stream()
                 .mapToLong(Long::parseLong)
                 .filter(id -> id <= Integer.MAX_VALUE && !entry.withdrawn.contains((int) id))
@@ -384,9 +375,14 @@ public final class SchemaIds implements SchemaLookup {
 
     /** @param id empty to withdraw it; its own key comes last, so that a crash leaves no id without a verdict */
     private void store(Entry entry, String id) {
+        storeVerdict(entry, id);
+        source.store().put(storeKey(entry), id);
+    }
+
+    /** @param id empty if the contract's files may use none */
+    private void storeVerdict(Entry entry, String id) {
         source.store().put(verdictKey(entry), id);
         source.store().put(judgedKey(entry), "true");
-        source.store().put(storeKey(entry), id);
     }
 
     /** Routers of version 0.4 read this key, and expect only the id in it. */

@@ -106,7 +106,7 @@ final class DeadLetterPlanner {
 
     private boolean mayNeedEncryption(RawRecord record) {
         try {
-            return task.decider.mayNeedEncryption(record.headers(), !channel.equals(Topics.EVENTS));
+            return task.decider.mayNeedEncryption(record.headers());
         } catch (RuntimeException e) {
             LOG.warn(
                     "Cannot determine the row's schema; its dead letter is written without the payload: {}",

@@ -12,14 +12,17 @@ import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.SchemaLookup.Known;
+import io.tailrace.router.routing.SchemaLookup.Rules;
 import io.tailrace.router.routing.SchemaLookup.SchemaStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.IntFunction;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Checks an event against its contract, and encodes it for the destinations that want that. The payload is parsed
@@ -61,48 +64,44 @@ public final class ContractCheck {
         return this != NONE && (contracts.covers(name) || topics.stream().anyMatch(this::isEncoded));
     }
 
-    /** Whether an event with an invalid name may be one whose fields the registry wants encrypted. */
-    boolean mayHaveRules() {
-        return schemas.mayHaveRules();
-    }
-
     /**
-     * Whether the registry may want fields of an undelivered event encrypted. It can be asked only about a contract on a
-     * topic, and the event's version or name may be the very mistake.
+     * Whether there is evidence that the registry wants fields of an event encrypted. A missing answer alone is none,
+     * because a dead letter may be the last copy of its payload.
      *
-     * @param topics returns the destinations of a version of the event
+     * @param topics returns the event's destinations; it is called only if there is a rule or a tag
      */
-    boolean mayNeedEncryption(RowName name, int version, IntFunction<List<String>> topics) {
-        if (!mayHaveRules()) {
+    boolean mayNeedEncryption(RowName name, int version, Supplier<List<String>> topics) {
+        if (schemas == SchemaLookup.NONE) {
             return false;
         }
-        List<String> own = topics.apply(version);
-        boolean mayNeed = own.isEmpty()
-                ? contracts.covers(name)
-                : contracts.find(name, version).isEmpty() && own.stream().anyMatch(this::isEncoded);
         String event = name.unversioned();
-        for (Contract each : contracts.all()) {
-            // No shortcut, so that all lookups start at once.
-            mayNeed |= each.name().equals(event) && lacksHarmlessAnswer(each, topics.apply(each.version()));
+        List<Contract> versions = contracts.all().stream()
+                .filter(each -> each.name().equals(event))
+                .toList();
+        if (versions.isEmpty()) {
+            Set<String> ruled = topicsWithRule(contracts.all());
+            return !ruled.isEmpty() && topics.get().stream().anyMatch(ruled::contains);
         }
-        return mayNeed;
+        // A version without a contract may be the very mistake, so the payload can have the shape of any other.
+        List<Contract> shapes = contracts.find(name, version).map(List::of).orElse(versions);
+        return !topicsWithRule(versions).isEmpty()
+                || shapes.stream().anyMatch(each -> each.hasTags() && !isHarmless(each, topics.get()));
     }
 
-    /** The same for an event that has passed the check, and so has the version that it states. */
-    boolean deliveredMayNeedEncryption(RowName name, int version, List<String> topics) {
-        return mayHaveRules()
-                && contracts
-                        .find(name, version)
-                        .filter(contract -> topics.isEmpty() || lacksHarmlessAnswer(contract, topics))
-                        .isPresent();
+    private Set<String> topicsWithRule(List<Contract> some) {
+        return some.stream()
+                .flatMap(each -> schemas.rulesOf(each).entrySet().stream())
+                .filter(answer -> answer.getValue() == Rules.CHANGE_PAYLOAD && isEncoded(answer.getKey()))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
     }
 
-    private boolean lacksHarmlessAnswer(Contract contract, List<String> topics) {
-        boolean mayNeed = false;
-        for (String topic : topics) {
-            mayNeed |= isEncoded(topic) && schemas.mayNeedEncryption(topic, contract);
-        }
-        return mayNeed;
+    /** No rule applies to a topic that is not encoded. Without a route, the answer for any topic counts. */
+    private boolean isHarmless(Contract contract, List<String> topics) {
+        Map<String, Rules> answers = schemas.rulesOf(contract);
+        return topics.isEmpty()
+                ? answers.containsValue(Rules.HARMLESS)
+                : topics.stream().filter(this::isEncoded).allMatch(topic -> answers.get(topic) == Rules.HARMLESS);
     }
 
     /** @param records the event's records with the payload as it was inserted, one for each destination */

@@ -173,24 +173,15 @@ public final class RoutingDecider {
                                         && each.takes(name.get(), version)));
     }
 
-    /**
-     * Whether the registry may want fields of this event encrypted, so that its dead letter must have no payload.
-     *
-     * @param isDelivered whether the dead letter is a subscription's
-     */
-    public boolean mayNeedEncryption(Headers event, boolean isDelivered) {
-        if (!contracts.mayHaveRules() || Received.of(event).isPresent()) {
-            return false;
-        }
+    /** Whether there is evidence that the registry wants fields of this event encrypted, which no dead letter may show. */
+    public boolean mayNeedEncryption(Headers event) {
         RowName name =
                 RowName.event(event.text(HeaderName.CE_TYPE).orElse("")).name().orElse(null);
-        if (name == null) {
-            return !isDelivered && event.text(VerbatimHeaders.TOPIC).isEmpty();
+        if (name == null || Received.of(event).isPresent()) {
+            return false;
         }
         int version = name.version(event.intValue(HeaderName.CE_EVENTVERSION)).orElse(1);
-        return isDelivered
-                ? contracts.deliveredMayNeedEncryption(name, version, topicsOf(name, version))
-                : contracts.mayNeedEncryption(name, version, each -> topicsOf(name, each));
+        return contracts.mayNeedEncryption(name, version, () -> topicsOf(name, version));
     }
 
     private List<String> topicsOf(RowName name, int version) {
@@ -255,8 +246,6 @@ public final class RoutingDecider {
         targets.forEach(target -> records.add(target.record()));
         ContractCheck.Result result = contracts.apply(name, version, records);
         if (result instanceof ContractCheck.Violated violated) {
-            // Starts the lookups now, so that their answers are there when the retry ends in a dead letter.
-            contracts.mayNeedEncryption(name, version, each -> topicsOf(name, each));
             return retryOrDeadLetter(Reason.CONTRACT_VIOLATED, violated.problem(), route.retry(), context);
         }
         if (result instanceof ContractCheck.LacksId lacking) {

@@ -1,6 +1,7 @@
 package io.tailrace.router.routing;
 
 import io.tailrace.contract.format.Contract;
+import java.util.Map;
 
 /** Looks up the cached ids of schemas. Calls never block; the cache is filled in the background. */
 @FunctionalInterface
@@ -15,17 +16,17 @@ public interface SchemaLookup {
     SchemaStatus of(String topic, Contract contract);
 
     /**
-     * Whether the registry wants fields of a contract encrypted, or has not said yet. In that case it is asked.
-     *
-     * @param topic an encoded destination
+     * Returns what the registry has told any router about the rules of a contract, by topic. Starts no lookup. A contract
+     * without tags needs no answer, so {@link Rules#HARMLESS} is kept only for one with tags.
      */
-    default boolean mayNeedEncryption(String topic, Contract contract) {
-        return false;
+    default Map<String, Rules> rulesOf(Contract contract) {
+        return Map.of();
     }
 
-    /** Whether there is a registry, whose rules may concern an event about which it cannot be asked. */
-    default boolean mayHaveRules() {
-        return false;
+    /** What the rules of a subject do to the payloads of a contract. */
+    enum Rules {
+        HARMLESS,
+        CHANGE_PAYLOAD
     }
 
     /** What is known of a contract's id in the registry. */

@@ -14,6 +14,7 @@ import io.tailrace.contract.format.SchemaStore;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.routing.SchemaLookup.Known;
+import io.tailrace.router.routing.SchemaLookup.Rules;
 import io.tailrace.router.routing.SchemaLookup.SchemaStatus;
 import io.tailrace.router.routing.SchemaLookup.Unavailable;
 import io.tailrace.router.routing.SchemaLookup.Unknown;
@@ -158,10 +159,11 @@ class SchemaIdsTest {
 
     @Test
     void ruleThatEncryptsEndsTheUseOfAnIdEvenInAnOutage() {
-        assertThat(ids.mayNeedEncryption(TOPIC, paid)).as("before any answer").isTrue();
+        assertThat(ids.rulesOf(paid)).as("before any answer").isEmpty();
+        assertThat(ids.checkNext()).as("a dead letter starts no lookup").isFalse();
         answers.rules = List.of(new RegistryRule("positive", "CEL", false));
         assertThat(checked(paid)).isEqualTo(new Known(1));
-        assertThat(ids.mayNeedEncryption(TOPIC, paid)).isFalse();
+        assertThat(ids.rulesOf(paid)).isEmpty();
 
         answers.rules = List.of(new RegistryRule("protect", "ENCRYPT", true));
         clock.advance(Duration.ofHours(1));
@@ -170,8 +172,8 @@ class SchemaIdsTest {
 
         answers.isDown = true;
         ids = start("http://registry");
+        assertThat(ids.rulesOf(paid)).containsEntry(TOPIC, Rules.CHANGE_PAYLOAD);
         assertThat(checked(paid)).isInstanceOf(Unavailable.class);
-        assertThat(ids.mayNeedEncryption(TOPIC, paid)).isTrue();
 
         answers.isDown = false;
         clock.advance(Duration.ofSeconds(5));
@@ -180,23 +182,62 @@ class SchemaIdsTest {
         answers.rules = List.of();
         clock.advance(Duration.ofSeconds(5));
         assertThat(checked(paid)).isEqualTo(new Known(1));
+        assertThat(start("http://registry").rulesOf(paid)).isEmpty();
     }
 
     @Test
-    void eachVersionNeedsItsOwnAnswerAndADeadLetterAsksForIt() throws Exception {
-        Contract second = load("sales.paid.v2.schema.json", "{\"required\": [\"iban\"]}");
+    void ruleIsKnownToOtherRoutersAndWithoutAStore() {
+        SchemaIds other = start("http://registry");
+        answers.rules = List.of(new RegistryRule("protect", "ENCRYPT", true));
+        answers.isStoreReadOnly = true;
         checked(paid);
-        assertThat(ids.mayNeedEncryption(TOPIC, second)).isTrue();
+        assertThat(ids.rulesOf(paid)).containsEntry(TOPIC, Rules.CHANGE_PAYLOAD);
 
-        ids.checkNext();
-        assertThat(ids.mayNeedEncryption(TOPIC, second)).as("unregistered").isTrue();
-        assertThat(ids.describeUnavailable()).as("no row waits").isEmpty();
-        assertThat(gauge("destinations.down")).isZero();
+        answers.isStoreReadOnly = false;
+        clock.advance(Duration.ofSeconds(30));
+        checked(paid);
+        other.checkNext();
+        assertThat(other.rulesOf(paid)).containsEntry(TOPIC, Rules.CHANGE_PAYLOAD);
+        assertThat(other.rulesOf(placed)).isEmpty();
+    }
 
-        answers.ids.put(second.file(), 2);
+    @Test
+    void tagsStayHarmlessAfterARestartUntilTheyChange() throws Exception {
+        Contract tagged = load("sales.paid.v1.avsc", AVRO.formatted(", \"confluent:tags\": [\"A\"]"));
+        Contract changed = load("sales.paid.v1.avsc", AVRO.formatted(", \"confluent:tags\": [\"B\"]"));
+        checked(tagged);
+        assertThat(ids.rulesOf(tagged)).as("unregistered").isEmpty();
+
+        answers.ids.put(tagged.file(), 1);
         clock.advance(Duration.ofSeconds(5));
-        ids.checkNext();
-        assertThat(ids.mayNeedEncryption(TOPIC, second)).isFalse();
+        checked(tagged);
+        ids = start("http://registry");
+        assertThat(ids.rulesOf(tagged)).containsEntry(TOPIC, Rules.HARMLESS);
+        assertThat(ids.rulesOf(changed)).isEmpty();
+    }
+
+    @Test
+    void contractsOfOneSchemaShareTheLossOfItsIdButNoRefusal() throws Exception {
+        String text = "syntax = 'proto3'; message Paid {} message Placed {}";
+        Contract harmless = load("sales.paid.v1.proto", text);
+        Contract refused = load("sales.placed.v1.proto", text);
+        answers.ids.putAll(Map.of(harmless.file(), 1, refused.file(), 1));
+        var source = new SchemaIds.Source(answers, URI.create("http://registry"), (topic, any) -> topic, answers);
+        ids = new SchemaIds(source, metrics, clock, () -> {});
+        checked(harmless);
+        answers.rules = List.of(new RegistryRule("protect", "ENCRYPT", true));
+        checked(refused);
+
+        answers.isDown = true;
+        ids = new SchemaIds(source, metrics, clock, () -> {});
+        assertThat(checked(harmless)).isEqualTo(new Known(1));
+        assertThat(checked(refused)).isInstanceOf(Unavailable.class);
+        String shared = "subject http://registry sales " + harmless.fingerprint();
+        assertThat(answers.stored).as("for routers of 0.4").containsEntry(shared, "1");
+
+        answers.stored.put(shared, "");
+        ids = new SchemaIds(source, metrics, clock, () -> {});
+        assertThat(checked(harmless)).as("after a loss").isInstanceOf(Unavailable.class);
     }
 
     @Test
@@ -210,7 +251,6 @@ class SchemaIdsTest {
 
         ids = start("http://registry");
         assertThat(checked(tagged)).isInstanceOf(Unavailable.class);
-        assertThat(ids.mayNeedEncryption(TOPIC, tagged)).isTrue();
 
         ids = start("http://registry");
         assertThat(checked(plain)).isEqualTo(new Known(1));

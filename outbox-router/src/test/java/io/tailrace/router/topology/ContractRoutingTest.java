@@ -19,6 +19,7 @@ import io.tailrace.contract.route.PartitionKey;
 import io.tailrace.router.routing.ContractCheck;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.SchemaLookup;
+import io.tailrace.router.routing.SchemaLookup.Rules;
 import io.tailrace.router.routing.SchemaLookup.SchemaStatus;
 import io.tailrace.router.topology.RouterTestDriver.OutputRecord;
 import java.time.Duration;
@@ -48,12 +49,22 @@ class ContractRoutingTest {
     private static final Bytes SCHEMA = Bytes.utf8("""
             {"type": "object", "properties": {"total": {"type": "integer"}}, "required": ["total"]}""");
 
+    private static final Bytes TAGGED = Bytes.utf8("""
+            {"properties": {"total": {"type": "integer"}, "card": {"confluent:tags": ["PII"]}}}""");
+
+    /** What the registry has answered for the encoded topic, by file. */
+    private final Map<String, Rules> rules = new HashMap<>();
+
     /** By file. Other contracts have the id 7. */
     private final Map<String, SchemaStatus> schemas = new HashMap<>();
 
-    private final RouterTestDriver driver;
+    private RouterTestDriver driver;
 
     ContractRoutingTest() throws InvalidContractException {
+        driver = start(Map.of("both.*", List.of("card")));
+    }
+
+    private RouterTestDriver start(Map<String, List<String>> secrets) throws InvalidContractException {
         Contracts contracts = Formats.require("the test")
                 .load(Map.of(
                         "plain.paid.v1.schema.json", SCHEMA,
@@ -61,8 +72,11 @@ class ContractRoutingTest {
                         "sales.paid.v1.schema.json", SCHEMA,
                         "sales.paid.v2.schema.json", SCHEMA,
                         "lost.paid.v1.schema.json", SCHEMA,
+                        "lost.tagged.v1.schema.json", TAGGED,
+                        "plain.tagged.v1.schema.json", TAGGED,
+                        "sales.tagged.v1.schema.json", TAGGED,
                         "both.paid.v1.schema.json", SCHEMA));
-        driver = RouterTestDriver.withContracts(
+        return RouterTestDriver.withContracts(
                 new RoutesConfig(
                         RoutesConfig.Default.NONE,
                         List.of(
@@ -77,7 +91,7 @@ class ContractRoutingTest {
                                         Optional.empty(),
                                         OnDeadLetter.CONTINUE,
                                         true))),
-                new RedactConfig(Map.of("both.*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE),
+                new RedactConfig(secrets, Map.of(), RedactConfig.Scrub.ON_DONE),
                 new ContractCheck(contracts, ENCODED::equals, new SchemaLookup() {
                     @Override
                     public SchemaStatus of(String topic, Contract contract) {
@@ -85,13 +99,9 @@ class ContractRoutingTest {
                     }
 
                     @Override
-                    public boolean mayNeedEncryption(String topic, Contract contract) {
-                        return schemas.containsKey(contract.file());
-                    }
-
-                    @Override
-                    public boolean mayHaveRules() {
-                        return true;
+                    public Map<String, Rules> rulesOf(Contract contract) {
+                        Rules answer = rules.get(contract.file());
+                        return answer == null ? Map.of() : Map.of(ENCODED, answer);
                     }
                 }));
     }
@@ -241,6 +251,7 @@ class ContractRoutingTest {
 
     @Test
     void payloadThatTheRegistryWantsEncryptedReachesNoTopic() {
+        rules.put("sales.paid.v1.schema.json", Rules.CHANGE_PAYLOAD);
         schemas.put("sales.paid.v1.schema.json", new SchemaLookup.Unavailable("subject", "a rule"));
         send("fits", "sales.paid", "a", FITS);
         send("violates", "sales.paid", "b", VIOLATES);
@@ -257,29 +268,48 @@ class ContractRoutingTest {
     }
 
     @Test
-    void deadLetterHasAPayloadOnlyIfNoRuleCanConcernIt() {
+    void deadLetterKeepsItsPayloadWithoutRulesAndTags() throws InvalidContractException {
+        // If there are secrets, they alone cost an invalid name its payload.
+        driver.close();
+        driver = start(Map.of());
+        schemas.put("sales.paid.v2.schema.json", new SchemaLookup.Unavailable("subject", "not registered"));
         send("no-route", "lost.paid", "a", FITS);
         send("no-contract", "sales.payed", "b", FITS);
         send("invalid-name", "sales paid", "c", FITS);
-        send("harmless", "sales.paid", "d", VIOLATES);
-        send("plain", "plain.paid", "e", VIOLATES);
-        send("unrelated", "lost.other", "f", FITS);
+        send("violates", "sales.paid", "d", VIOLATES);
+        send("no-version", "sales.paid.v3", "e", FITS);
         advance();
-        schemas.put("sales.paid.v2.schema.json", new SchemaLookup.Unavailable("subject", "a rule"));
-        send("maybe-v2", "sales.paid", "g", VIOLATES);
+
+        assertThat(driver.read(DLQ))
+                .extracting(OutputRecord::value)
+                .containsExactlyInAnyOrder(FITS, FITS, FITS, FITS, VIOLATES);
+    }
+
+    @Test
+    void deadLetterOmitsItsPayloadOnEvidenceOfARule() {
+        send("tagged", "sales.tagged", "a", VIOLATES);
+        send("tagged-no-route", "lost.tagged", "b", FITS);
+        send("tagged-plain", "plain.tagged", "c", VIOLATES);
+        advance();
+        rules.put("sales.tagged.v1.schema.json", Rules.HARMLESS);
+        rules.put("sales.paid.v2.schema.json", Rules.CHANGE_PAYLOAD);
+        send("harmless", "sales.tagged", "d", VIOLATES);
+        send("maybe-v2", "sales.paid", "e", VIOLATES);
+        send("no-contract", "sales.payed", "f", FITS);
+        send("unrelated", "lost.other", "g", FITS);
         advance();
 
         assertThat(driver.read(DLQ))
                 .hasSize(7)
                 .filteredOn(letter -> !"".equals(letter.value()))
                 .extracting(OutputRecord::id)
-                .containsExactlyInAnyOrder("harmless", "plain", "unrelated");
+                .containsExactlyInAnyOrder("tagged-plain", "harmless", "unrelated");
     }
 
     @Test
     void subscriptionsDeadLetterShowsNoFieldThatTheRegistryWantsEncrypted() {
-        schemas.put("sales.paid.v2.schema.json", new SchemaLookup.Unavailable("subject", "a rule"));
-        List<String> names = List.of("sales.paid.v2", "sales.paid", "plain.paid", "sales.other");
+        rules.put("sales.paid.v2.schema.json", Rules.CHANGE_PAYLOAD);
+        List<String> names = List.of("sales.paid.v2", "ledger.posted", "plain.paid", "lost.paid");
         for (String name : names) {
             Headers dead = RouterTestDriver.rawHeaders(name, name, name, RecordKind.DEAD).toBuilder()
                     .put(HeaderName.SEQ, "1:" + names.indexOf(name))
