@@ -1,6 +1,5 @@
 package io.tailrace.executor.claim;
 
-import java.util.HashMap;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
@@ -13,6 +12,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads what the database remembers of received records, and writes {@code inbound_record}. Not thread-safe. */
 public final class InboundRecords {
 
-    private static final String COLUMNS = "id, event_id, sender_id, digest, sender_epoch, ordinal, topic, event_name, outcome";
+    private static final String COLUMNS =
+            "id, event_id, sender_id, digest, sender_epoch, ordinal, topic, event_name, outcome";
     private static final String IDS = "?::text[]::uuid[]";
     private static final String IS_STORED = "outcome IN ('stored', 'shared')";
     private static final String PAYLOAD = "coalesce(pg_catalog.convert_to(payload::text, 'UTF8'), payload_binary)";
@@ -177,8 +178,8 @@ public final class InboundRecords {
                  WHERE subscription = ANY (ARRAY(SELECT name FROM s)) AND event_id = ANY (%2$s) GROUP BY event_id""".formatted(inbox, IDS);
         Map<UUID, Instant> known = new HashMap<>();
         if (isMigrated) {
-            known.putAll(
-                    times("SELECT id, erased_at FROM %s WHERE id = ANY (%s) AND NOT needs_key".formatted(erased, IDS), ids));
+            known.putAll(times(
+                    "SELECT id, erased_at FROM %s WHERE id = ANY (%s) AND NOT needs_key".formatted(erased, IDS), ids));
         }
         known.putAll(times(sql, ids));
         return known;

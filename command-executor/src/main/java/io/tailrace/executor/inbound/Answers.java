@@ -32,7 +32,9 @@ final class Answers {
         Map<UUID, Boolean> verdicts = new HashMap<>();
         table.at(candidates.stream().map(Candidate::position).toList())
                 .forEach(known -> verdicts.put(known.position(), known.outcome() != InboundOutcome.OWN));
-        Map<UUID, Set<String>> ownNames = table.outboxRows(candidates.stream().map(Candidate::id).toList()).stream()
+        Map<UUID, Set<String>> ownNames = table
+                .outboxRows(candidates.stream().map(Candidate::id).toList())
+                .stream()
                 .filter(row -> row.mark().isEmpty())
                 .collect(Collectors.groupingBy(OutboxRow::id, Collectors.mapping(OutboxRow::name, Collectors.toSet())));
         for (Candidate candidate : candidates) {

@@ -1,7 +1,5 @@
 package io.tailrace.executor.inbound;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import java.util.UUID;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Received;
@@ -24,6 +22,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
  * Commits the rows of one poll together with their positions. Not thread-safe.

@@ -1,14 +1,14 @@
 package io.tailrace.executor.inbound;
 
-import java.util.Optional;
-import io.tailrace.contract.record.Place;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
 import io.tailrace.contract.redact.SecretPaths;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;

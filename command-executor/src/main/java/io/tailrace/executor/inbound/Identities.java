@@ -111,7 +111,10 @@ final class Identities {
             storeAgain(arrival, formerId, InboundOutcome.STORED);
         } else if (latest != null) {
             boolean isCopiedId = arrival.kind() == Kind.CLOUD_EVENT && latest.ordinal() > 0;
-            follow(arrival, latest.eventId(), !isCopiedId && (isSameEvent(latest, arrival) || isRecovered(latest, arrival)));
+            follow(
+                    arrival,
+                    latest.eventId(),
+                    !isCopiedId && (isSameEvent(latest, arrival) || isRecovered(latest, arrival)));
         } else if (old != null && goesByFormerId(arrival)) {
             follow(
                     arrival,

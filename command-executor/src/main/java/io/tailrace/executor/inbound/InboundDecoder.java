@@ -1,6 +1,5 @@
 package io.tailrace.executor.inbound;
 
-import java.util.Set;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RecordTemplate;
 import io.tailrace.contract.config.RoutesConfig;
@@ -27,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -106,7 +106,8 @@ public final class InboundDecoder {
         try {
             Envelope written = withIdInValue(record, Envelope.of(record));
             boolean isOwn = isCopyOfReceived(written)
-                    || (!answers.contains(position) && candidate(record, topicId).isPresent());
+                    || (!answers.contains(position)
+                            && candidate(record, topicId).isPresent());
             return isOwn ? withoutEvent(record, position, Kind.OWN, "") : arrivalOf(record, written, position);
         } catch (UnreadableRecord unreadable) {
             return withoutEvent(record, position, Kind.UNREADABLE, String.valueOf(unreadable.getMessage()));
@@ -126,9 +127,12 @@ public final class InboundDecoder {
 
     /** Storing a copy from the private topic or from an audit feed would cause the next copy. */
     private boolean isCopyOfReceived(Envelope envelope) {
-        return Received.read(envelope.get(HeaderName.CE_ID), envelope.attributes().get(Received.HEADER))
+        return Received.read(
+                                envelope.get(HeaderName.CE_ID),
+                                envelope.attributes().get(Received.HEADER))
                         .isPresent()
-                && (ownSource.equals(envelope.get(HeaderName.CE_SOURCE)) || envelope.get(HeaderName.DESTINATION) != null);
+                && (ownSource.equals(envelope.get(HeaderName.CE_SOURCE))
+                        || envelope.get(HeaderName.DESTINATION) != null);
     }
 
     /** Returns empty unless the record has the service's own source, and its routes lead to the record's topic. */

@@ -1,7 +1,5 @@
 package io.tailrace.executor.inbound;
 
-import java.util.Set;
-import java.util.UUID;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -12,6 +10,8 @@ import io.tailrace.executor.claim.ReceivedRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /** Stores one record as the {@link Receiver} would, for an application's tests. It asks neither Kafka nor a registry. */
@@ -45,7 +45,8 @@ public final class SingleRecordReceiver {
                 connection, new InboundTable(connection, config.source().tables()), config);
         try {
             Set<UUID> answers = writer.answersAmong(List.of(record), decoder, topicId);
-            return writer.store(List.of(decoder.decode(record, topicId, answers))).rows();
+            return writer.store(List.of(decoder.decode(record, topicId, answers)))
+                    .rows();
         } catch (RegistryUnavailableException e) {
             throw new IllegalStateException("the decoder waits for a registry, although it was given none", e);
         }

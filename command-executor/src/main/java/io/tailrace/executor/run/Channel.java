@@ -1,9 +1,8 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.contract.config.SubscriptionConfig;
-import java.util.Optional;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
@@ -21,6 +20,7 @@ import io.tailrace.postgres.format.HeadersColumn;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +54,15 @@ public record Channel(
                 .filter(each -> each.name().equals(handlers.channel()))
                 .findFirst();
         return new Channel(
-                table, handlers, subscription, config.executor(), source, config.outbox().mode(), secrets, clock, jitter);
+                table,
+                handlers,
+                subscription,
+                config.executor(),
+                source,
+                config.outbox().mode(),
+                secrets,
+                clock,
+                jitter);
     }
 
     private static RowTable tableOf(ChannelHandlers handlers, TableNames names, Duration limit) {

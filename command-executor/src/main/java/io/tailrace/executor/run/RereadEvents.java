@@ -1,11 +1,10 @@
 package io.tailrace.executor.run;
 
-import java.util.Optional;
-import io.tailrace.contract.name.RowName;
-import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.contract.header.Received;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
@@ -15,6 +14,7 @@ import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 
 /**

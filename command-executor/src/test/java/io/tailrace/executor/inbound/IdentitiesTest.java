@@ -375,7 +375,8 @@ class IdentitiesTest {
         List<String> payloads = new ArrayList<>();
         for (ReceivedRow row : writer.store(batch).rows()) {
             if (events.putIfAbsent(row.id(), row) == null) {
-                payloads.add(Objects.requireNonNullElse(row.payload(), Bytes.utf8("")).utf8());
+                payloads.add(Objects.requireNonNullElse(row.payload(), Bytes.utf8(""))
+                        .utf8());
             }
         }
         return payloads;

@@ -19,6 +19,13 @@ import java.util.stream.Stream;
  */
 final class Migrator {
 
+    private static final String STALE_ORIGIN = """
+            SELECT FROM ${schema}.data_origin o, ${schema}.source s
+            HAVING count(*) = 1 AND bool_or(o.namespace IS DISTINCT FROM s.namespace)""";
+
+    private static final String OWN_ORIGIN =
+            "UPDATE ${schema}.data_origin SET namespace = s.namespace, slot = s.slot, publication = s.publication FROM ${schema}.source s";
+
     private final Connection connection;
     private final TableNames tables;
     private final Scope scope;
@@ -273,10 +280,18 @@ final class Migrator {
         }
     }
 
+    /** After a move by the data alone, the row that the operator has kept may be that of the former database. */
+    private void ownRemainingOrigin() throws SQLException {
+        if (SchemaJdbc.exists(connection, template.fill(STALE_ORIGIN))) {
+            SchemaJdbc.run(connection, template.fill(OWN_ORIGIN));
+        }
+    }
+
     private void ensureSlotAndSource() throws SQLException {
         Optional<ExistingSlot> slot = ExistingSlot.read(connection, ownership.slot());
         Optional<Source> source = Source.read(connection, tables);
         if (source.isPresent()) {
+            ownRemainingOrigin();
             if (slot.isEmpty()) {
                 throw new StartRefused(
                         ("slot %s, created at %s, no longer exists: rows committed since it was last read are not in Kafka. %s. Otherwise "

@@ -54,8 +54,10 @@ CREATE OR REPLACE FUNCTION ${schema}.notice_tenants_keys() RETURNS boolean
 BEGIN
     IF pg_sequence_last_value(${dedup_switch_text}) IS NOT NULL THEN
         RETURN false;
-    ELSIF NOT EXISTS (SELECT FROM ${command} c WHERE c.status = 'PENDING' AND c.dedup_key IS NOT NULL AND c.tenant_id <> ''
-            AND c.dedup_key !~ '^(tailrace[.]next:)?tailrace[.]all:') THEN
+    ELSIF NOT EXISTS (SELECT FROM ${schema}.dedup_reservation)
+            AND NOT EXISTS (SELECT FROM ${command} c WHERE c.status = 'PENDING' AND c.dedup_key IS NOT NULL
+                AND (c.tenant_id <> '' AND c.dedup_key !~ '^(tailrace[.]next:)?tailrace[.]all:'
+                    OR c.dedup_key ~ '^(tailrace[.]next:)?tailrace[.]tenant:')) THEN
         RETURN false;
     END IF;
     PERFORM ${schema}.begin_reservations();
@@ -104,6 +106,8 @@ BEGIN
         -- Reserves first and looks at the commands afterwards, when nobody else can add one in either form.
         INSERT INTO ${schema}.dedup_reservation VALUES (hash, sha256(convert_to(plain, 'UTF8'))) ON CONFLICT DO NOTHING;
         IF FOUND THEN
+            -- A pending command with the plain form shows whose it is, even while other transactions are open.
+            sees_all := sees_all OR num_nonnulls(VARIADIC ${schema}.pending_commands(ARRAY[plain, 'tailrace.next:' || plain])) > 0;
             is_plain := sees_all AND ${schema}.may_use_plain_key(plain, scoped, tenant);
             EXIT WHEN is_plain;
             UPDATE ${schema}.dedup_reservation r SET plain_hash = NULL WHERE r.scoped_hash = hash;

@@ -15,6 +15,9 @@ CREATE SEQUENCE ${schema}.dedup_switch MINVALUE 0;
 
 COMMENT ON SEQUENCE ${schema}.dedup_switch IS 'Unused until a command has both a dedup_key and a tenant.';
 
+-- pg_dump reads every sequence, and a backup role may have a default privilege only for tables.
+GRANT SELECT ON SEQUENCE ${schema}.dedup_switch TO PUBLIC;
+
 -- If an administrator runs the upgrade, the owner of the functions must still be able to use both.
 DO $sql$
 BEGIN

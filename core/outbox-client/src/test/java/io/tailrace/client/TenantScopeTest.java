@@ -229,6 +229,33 @@ class TenantScopeTest {
     }
 
     @Test
+    void aMigrationNoticesThatTenantsHaveUsedKeysElsewhere() throws SQLException {
+        stack.execute("SET session_replication_role = replica; " + INSERT.formatted("tailrace.tenant::x", ""));
+
+        ClientTestDatabase.migrate(stack, TableNames.DEFAULT);
+
+        assertThat(schedule("x", "ignore", "")).isEqualTo("IGNORED");
+    }
+
+    @Test
+    void aTenantFindsItsOlderCommandWhileReservationsBegin() throws SQLException {
+        stack.execute("SET session_replication_role = replica; " + INSERT.formatted("x", "north"));
+        try (Connection open = begin(stack)) {
+            rows(open, INSERT.formatted("y", ""));
+
+            assertThat(schedule("x", "ignore", "north")).isEqualTo("IGNORED");
+        }
+    }
+
+    /** pg_dump reads every sequence, and a backup role may have a default privilege only for tables. */
+    @Test
+    void everyRoleMayReadTheSwitchButNotSetIt() throws SQLException {
+        String privilege = "SELECT has_sequence_privilege('public', 'tailrace.dedup_switch', '%s')::text";
+        assertThat(rows(sql, privilege.formatted("SELECT"))).containsExactly("true");
+        assertThat(rows(sql, privilege.formatted("UPDATE, USAGE"))).containsExactly("false");
+    }
+
+    @Test
     void racingTenantsNeitherShareNorDoubleACommand() throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         try {

@@ -169,6 +169,20 @@ class MigrateTest {
         assertThat(SchemaTestDatabase.migrate(stack).done().get(0)).startsWith("adopted slot");
     }
 
+    /** An operator who has moved the data into this database may keep the former database's row. */
+    @Test
+    void givesTheRemainingOriginThePresentNamespace(Stack stack) throws Exception {
+        SchemaTestDatabase.migrate(stack);
+        stack.execute("UPDATE tailrace.data_origin SET namespace = 'former'");
+
+        SchemaTestDatabase.migrate(stack);
+
+        try (Connection connection = stack.connect()) {
+            assertThat(SchemaTestDatabase.rows(connection, "SELECT namespace FROM tailrace.data_origin"))
+                    .containsExactly(stack.namespace());
+        }
+    }
+
     @Test
     void doesNotRecreateDroppedSlot(Stack stack) throws Exception {
         SchemaTestDatabase.migrateQuickly(stack);

@@ -24,7 +24,7 @@ class RepeatableFilesTest {
             "3234c25e6291",
             "706848ff30a1",
             "ebda943db86a",
-            "5cc146d7b0c2");
+            "ca3a632d7ca1");
 
     @Test
     void changedFileRequiresNewRevision() {

@@ -1,9 +1,9 @@
 package io.tailrace.operations.inbound;
 
-import io.tailrace.contract.Plural;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -198,7 +198,8 @@ public final class InboundSeek {
     private List<Move> move(StoredPositions positions, Target target, Request request) throws SQLException {
         SenderTopic topic = target.topic();
         Map<Integer, Position> own = topic.own(positions.read(topic.name()));
-        boolean hasReceived = own.values().stream().anyMatch(each -> !each.received().isEmpty());
+        boolean hasReceived =
+                own.values().stream().anyMatch(each -> !each.received().isEmpty());
         boolean hasBegun = hasReceived || positions.isStarted(topic.name());
         List<Move> moves = new ArrayList<>();
         for (TopicPartition partition : topic.partitions()) {

@@ -293,9 +293,12 @@ class InboundOperationsTest {
                         .with("inbound.shop.event-name", "sales.placed"))) {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             sendUnderOneId(pipeline, "{\"n\":1}", "{\"n\":2}");
-            readFromStart(pipeline, handlers, () -> pipeline.app
-                    .queryString("SELECT count(*) FROM tailrace.delivery WHERE status = 'PENDING'")
-                    .equals("2"));
+            readFromStart(
+                    pipeline,
+                    handlers,
+                    () -> pipeline.app
+                            .queryString("SELECT count(*) FROM tailrace.delivery WHERE status = 'PENDING'")
+                            .equals("2"));
 
             pipeline.parts.configure(settings -> settings.with("inbound.shop.event-name", SOLD));
             pipeline.parts.run("subscriptions seek shop --to earliest");
