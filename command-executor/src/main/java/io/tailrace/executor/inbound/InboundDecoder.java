@@ -216,7 +216,7 @@ public final class InboundDecoder {
         if (type.isPresent()) {
             return type.get();
         }
-        String advice = "; give a default, as in {header:default}";
+        String advice = "; correct it, or give a default, as in {header:default}";
         if (fields.record().value() == null && !nameTemplate.reads(HeaderName.CE_TYPE.key())) {
             String name = inbound.name() + ".tombstone";
             if (RowName.event(name).name().filter(this::isSubscribed).isPresent()) {
