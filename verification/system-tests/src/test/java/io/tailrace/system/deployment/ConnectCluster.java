@@ -171,13 +171,20 @@ final class ConnectCluster implements AutoCloseable {
                                         .method(method, HttpRequest.BodyPublishers.ofString(body))
                                         .build(),
                                 HttpResponse.BodyHandlers.ofString()),
-                        response -> response.statusCode() < 404);
+                        response -> response.statusCode() < 404 || wasCreatedByEarlierTry(response));
+    }
+
+    /** A request that timed out on a busy machine may still have created the connector. */
+    private static boolean wasCreatedByEarlierTry(HttpResponse<String> response) {
+        return response.statusCode() == 409 && response.body().contains("already exists");
     }
 
     /** Sends a request that must succeed. */
     void call(String method, String path, String body) {
         HttpResponse<String> response = send(method, path, body);
-        assertThat(response.statusCode()).as(response.body()).isLessThan(300);
+        if (!wasCreatedByEarlierTry(response)) {
+            assertThat(response.statusCode()).as(response.body()).isLessThan(300);
+        }
     }
 
     /** Waits until the task has this state on a worker that responds, and returns its status. */
