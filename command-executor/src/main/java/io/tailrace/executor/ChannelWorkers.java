@@ -48,7 +48,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Assembles, runs and stops the connection pool, the workers and the Kafka consumer of one channel. Each channel has its
+ * Assembles, runs and stops the workers and the Kafka consumer of one channel. Each channel has its
  * own, so commands and subscriptions cannot delay each other. Thread-safe; single use.
  */
 final class ChannelWorkers implements AutoCloseable {
@@ -96,12 +96,17 @@ final class ChannelWorkers implements AutoCloseable {
     /**
      * Starts the workers. They get rows after {@link #startSource}.
      *
+     * @param pool closed by the caller, after this
      * @throws StartRefused when the database lacks something that an operator must provide
      */
-    void open(RowSource rowSource, ChannelHandlers handlers, @Nullable PeerDiscovery peers, Clock clock) {
+    void open(
+            RowSource rowSource,
+            ChannelHandlers handlers,
+            @Nullable PeerDiscovery peers,
+            HikariDataSource pool,
+            Clock clock) {
         source = rowSource;
         Channel channel = Channel.of(config, handlers, clock, Math::random);
-        HikariDataSource pool = closeOnStop(ExecutorPool.open(config, Channel.transactionLimit(config.executor())));
         ReplySender replies = closeOnStop(new ReplySender(config, name, pool, channel.table(), metrics));
         // Runs once more at shutdown, after the producer has closed.
         closeOnStop(replies::recordDeadLetters);

@@ -27,6 +27,7 @@ import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.inbound.Receiver;
 import io.tailrace.executor.metrics.HandlerMetrics;
+import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.executor.schedule.ScheduleKeeper;
@@ -34,10 +35,12 @@ import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -80,6 +83,9 @@ public final class CommandExecutor implements Part {
 
     /** Present if the source has an inbound. */
     private Optional<Receiver> receiver = Optional.empty();
+
+    /** Null until the start opens the channels, which share it. */
+    private volatile @Nullable ExecutorPool sharedPool;
 
     /** Subscriptions derive their topics from these routes. */
     private volatile RoutesConfig routes;
@@ -193,22 +199,44 @@ public final class CommandExecutor implements Part {
         DeclaredSchedules.requireStorable(config, handlers);
         receiver = Receiver.of(config, () -> routes, registry, clock).map(workers::closeOnStop);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);
+        List<SubscriptionConfig> handled = handledSubscriptions(webhooks.keySet());
+        List<Integer> workerCounts = Stream.concat(
+                        Stream.of(config.executor().workers()), handled.stream().map(SubscriptionConfig::workers))
+                .toList();
+        ExecutorPool pool =
+                ExecutorPool.open(config.source(), Channel.transactionLimit(config.executor()), workerCounts);
+        sharedPool = pool;
         workers.open(
-                admin -> refreshCommands(admin, peers), new ChannelHandlers(Topics.COMMANDS, handlers), peers, clock);
-        config.subscriptions().forEach(each -> openSubscription(each, webhooks.get(each.name())));
+                admin -> refreshCommands(admin, peers),
+                new ChannelHandlers(Topics.COMMANDS, handlers),
+                peers,
+                pool,
+                clock);
+        handled.forEach(each -> openSubscription(each, webhooks.get(each.name()), pool));
         workers.startSource();
     }
 
-    private void openSubscription(SubscriptionConfig subscription, @Nullable ExternalHandler webhook) {
-        boolean hasHandlers =
-                webhook != null || handlers.events().subscriptions().contains(subscription.name());
-        new HandlerMetrics(registry, config.source().name(), subscription.name()).registerHasHandlers(hasHandlers);
-        if (!hasHandlers) {
-            LOG.info(
-                    "No handler is registered for subscription {}: its events are left to a process that has one",
-                    subscription.name());
-            return;
+    /** Returns the subscriptions that have a handler or a webhook here, and reports the others. */
+    private List<SubscriptionConfig> handledSubscriptions(Set<String> withWebhook) {
+        List<SubscriptionConfig> handled = new ArrayList<>();
+        for (SubscriptionConfig subscription : config.subscriptions()) {
+            String name = subscription.name();
+            boolean hasHandlers = withWebhook.contains(name)
+                    || handlers.events().subscriptions().contains(name);
+            new HandlerMetrics(registry, config.source().name(), name).registerHasHandlers(hasHandlers);
+            if (hasHandlers) {
+                handled.add(subscription);
+            } else {
+                LOG.info(
+                        "No handler is registered for subscription {}: its events are left to a process that has one",
+                        name);
+            }
         }
+        return handled;
+    }
+
+    private void openSubscription(
+            SubscriptionConfig subscription, @Nullable ExternalHandler webhook, ExecutorPool pool) {
         ChannelWorkers channel = new ChannelWorkers(
                 SubscriptionSource.configOf(config, subscription), subscription.name(), registry, history.activity());
         subscriptions.add(channel);
@@ -216,6 +244,7 @@ public final class CommandExecutor implements Part {
                 new SubscriptionSource(config, () -> routes, subscription, channel, clock),
                 new ChannelHandlers(subscription.name(), handlers, webhook),
                 null,
+                pool,
                 clock);
     }
 
@@ -232,6 +261,7 @@ public final class CommandExecutor implements Part {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        Optional.ofNullable(sharedPool).ifPresent(ExecutorPool::close);
     }
 
     private Optional<Duration> refreshCommands(Admin admin, PeerDiscovery peers) {

@@ -2,48 +2,133 @@ package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.HikariPoolMXBean;
 import com.zaxxer.hikari.SQLExceptionOverride;
+import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.queue.WorkerCounts;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Configures the executor's JDBC connection pool: the workers' connections, plus a few for background tasks. They open on demand. */
-final class ExecutorPool {
+/**
+ * The JDBC connection pool that all channels of an executor share. Connections open on demand, and close soon after the
+ * demand has fallen.
+ *
+ * <p>The pool has room for all workers of all channels at once. {@link WorkerCounts} bounds what a channel holds, so a
+ * busy channel cannot take the connections of another. Thread-safe.
+ */
+final class ExecutorPool extends HikariDataSource {
 
-    /** After this wait a worker treats the database as down. */
+    private static final Logger LOG = LoggerFactory.getLogger(ExecutorPool.class);
+
+    /** After this wait without a new connection, a worker treats the database as down. */
     private static final Duration BORROW_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Duration SOCKET_TIMEOUT_MARGIN = Duration.ofSeconds(5);
+
+    /** The pool keeps as many connections as it has lent at once during such an interval, and one more. */
+    private static final Duration SHRINK_INTERVAL = Duration.ofSeconds(10);
+
+    /** For a channel's pauses, leases, flushes and checks. */
+    private static final int BACKGROUND_CONNECTIONS = 4;
 
     /** Each claim sets these values too. That costs the server six system calls, unless its session already has them. */
     private static final String KEEPALIVES =
             "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3";
 
-    private ExecutorPool() {}
+    private final HikariPoolMXBean counts = getHikariPoolMXBean();
+    private final AtomicInteger mostLent = new AtomicInteger();
+    private final BackgroundLoop shrinker = BackgroundLoop.every(
+            "tailrace-executor-pool", SHRINK_INTERVAL, this::shrink, bug -> LOG.warn("Failed to shrink the pool", bug));
 
-    /** Succeeds even while the database is down. */
-    static HikariDataSource open(TailraceConfig config, Duration transactionLimit) {
-        SourceConfig source = config.source();
-        HikariConfig pool = new HikariConfig();
-        pool.setPoolName("tailrace-executor-" + source.name());
+    ExecutorPool(String source, DataSource logins, int maxConnections) {
+        super(settings(source, logins, maxConnections));
+    }
+
+    /**
+     * Succeeds even while the database is down.
+     *
+     * @param workers the configured number of each channel
+     */
+    static ExecutorPool open(SourceConfig source, Duration transactionLimit, List<Integer> workers) {
         // Detects an unreachable server. By then the transaction limit has ended the transaction on the server.
-        pool.setDataSource(Sessions.of(source, SessionPurpose.WORKER)
+        DataSource logins = Sessions.of(source, SessionPurpose.WORKER)
                 .socketTimeout(transactionLimit.plus(SOCKET_TIMEOUT_MARGIN))
-                .dataSource(KEEPALIVES));
-        pool.setMaximumPoolSize(
-                WorkerCounts.of(config.executor().workers(), false).connections() + 4);
+                .dataSource(KEEPALIVES);
+        int maxConnections = workers.stream()
+                .mapToInt(each -> WorkerCounts.of(each, false).connections() + BACKGROUND_CONNECTIONS)
+                .sum();
+        ExecutorPool pool = new ExecutorPool(source.name(), logins, maxConnections);
+        pool.shrinker.startAfter(SHRINK_INTERVAL);
+        return pool;
+    }
+
+    private static HikariConfig settings(String source, DataSource logins, int maxConnections) {
+        HikariConfig pool = new HikariConfig();
+        pool.setPoolName("tailrace-executor-" + source);
+        pool.setDataSource(logins);
+        pool.setMaximumPoolSize(maxConnections);
         pool.setMinimumIdle(1);
         pool.setAutoCommit(false);
         pool.setConnectionTimeout(BORROW_TIMEOUT.toMillis());
         pool.setValidationTimeout(BORROW_TIMEOUT.toMillis() / 2);
         pool.setInitializationFailTimeout(-1);
         pool.setExceptionOverride(new EvictionPolicy());
-        return new HikariDataSource(pool);
+        return pool;
+    }
+
+    /**
+     * Waits for as long as the pool grows. HikariCP opens one connection at a time, so with slow logins one channel's burst
+     * would look like an outage to all.
+     */
+    @Override
+    public Connection getConnection() throws SQLException {
+        while (true) {
+            int before = counts.getTotalConnections();
+            try {
+                Connection connection = super.getConnection();
+                mostLent.accumulateAndGet(counts.getActiveConnections(), Math::max);
+                return connection;
+            } catch (SQLTransientConnectionException timedOut) {
+                if (counts.getTotalConnections() <= before) {
+                    throw timedOut;
+                }
+            }
+        }
+    }
+
+    /**
+     * Closes the connections that were not needed since the last call. HikariCP's idle timeout would leave one open for each
+     * thread that polls, because it gives a thread the connection that the thread has used last.
+     */
+    void shrink() {
+        int lent = counts.getActiveConnections();
+        int surplus = counts.getTotalConnections() - Math.max(lent, mostLent.getAndSet(lent)) - 1;
+        try {
+            for (; surplus > 0 && counts.getIdleConnections() > 1; surplus--) {
+                Connection idle = super.getConnection();
+                idle.close();
+                evictConnection(idle);
+            }
+        } catch (SQLException e) {
+            LOG.debug("Failed to close an idle connection; will retry", e);
+        }
+    }
+
+    @Override
+    public void close() {
+        shrinker.close();
+        super.close();
     }
 
     /**

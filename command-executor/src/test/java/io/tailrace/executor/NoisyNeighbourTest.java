@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
@@ -56,6 +60,42 @@ class NoisyNeighbourTest {
             assertThat(TopicReader.headers(letter)).containsEntry("tailrace-payload", "inline");
             assertThat(shop.effectsOf("k")).isEqualTo(ExecutorFixture.toStrings(ids.toArray(UUID[]::new)));
             assertThat(shop.count(COMPLETED)).isEqualTo(2);
+            released.countDown();
+        }
+    }
+
+    /** The subscription holds more connections than the commands' share of the pool. */
+    @Test
+    void busySubscriptionLeavesConnectionsForCommands(Stack stack) throws Exception {
+        int workers = 8;
+        ExecutorConfig oneWorker = new ExecutorConfig(
+                1,
+                ExecutorTestConfigs.FAST_RETRY,
+                Map.of(),
+                Duration.ofMinutes(2),
+                ExecutorConfig.MissingHandler.DEAD,
+                Duration.ofSeconds(5));
+        try (ExecutorFixture shop = ExecutorFixture.open(stack, oneWorker)) {
+            String topic = stack.createTopic("events.shop", 1);
+            CountDownLatch allBusy = new CountDownLatch(workers);
+            CommandExecutor executor = shop.executor(
+                    shop.config.subscribing(List.of(new SubscriptionConfig(
+                            "billing", List.of("shop.*"), From.EARLIEST, workers, ExecutorTestConfigs.FAST_RETRY))),
+                    new SimpleMeterRegistry(),
+                    Handlers.builder()
+                            .add(EffectHandlers.succeeding("ship"))
+                            .add(EventHandler.of("billing", "shop.*", Object.class, (payload, event) -> {
+                                allBusy.countDown();
+                                return hang();
+                            }))
+                            .build());
+            for (int i = 0; i < 4 * workers; i++) {
+                shop.sendEvent(topic, UUID.randomUUID(), "shop.placed", null, Map.of());
+            }
+            shop.awaitUntil(() -> allBusy.getCount() == 0);
+
+            shop.awaitStatus(shop.sendDue("ship", "k"), "COMPLETED");
+            shop.awaitUntil(() -> executor.health().isReady());
             released.countDown();
         }
     }

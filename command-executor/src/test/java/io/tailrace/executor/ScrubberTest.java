@@ -83,7 +83,7 @@ class ScrubberTest {
                             .build());
             router.flush();
             Duration limit = Duration.ofSeconds(30);
-            try (HikariDataSource pool = ExecutorPool.open(config, limit);
+            try (HikariDataSource pool = ExecutorPool.open(config.source(), limit, List.of(4));
                     SecretScrubber scrubber = new SecretScrubber(
                             config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                 scrubber.start();
@@ -156,8 +156,8 @@ class ScrubberTest {
             UUID done = insertEvent(stack, "sales.placed");
             sendDone(router, config, Topics.EVENTS, headers(done, "sales.placed", config.ceSource()));
             router.flush();
-            try (HikariDataSource pool = ExecutorPool.open(config, Duration.ofSeconds(30));
-                    HikariDataSource closed = ExecutorPool.open(config, Duration.ofSeconds(30))) {
+            try (HikariDataSource pool = ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(4));
+                    HikariDataSource closed = ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(4))) {
                 closed.close();
                 try (SecretScrubber scrubber = new SecretScrubber(
                         config, closed, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
@@ -200,7 +200,7 @@ class ScrubberTest {
                     .forEach((id, name) ->
                             sendDone(router, config, Topics.EVENTS, headers(id, "sales." + name, config.ceSource())));
             router.flush();
-            try (HikariDataSource pool = ExecutorPool.open(config, Duration.ofSeconds(30))) {
+            try (HikariDataSource pool = ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(4))) {
                 try (SecretScrubber first = new SecretScrubber(
                         config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                     first.start();
@@ -244,7 +244,7 @@ class ScrubberTest {
             }
             router.flush();
             List<AtomicInteger> failures = new CopyOnWriteArrayList<>();
-            try (HikariDataSource pool = ExecutorPool.open(config, Duration.ofSeconds(30));
+            try (HikariDataSource pool = ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(4));
                     SecretScrubber scrubber = new SecretScrubber(
                             config,
                             countingRollbacks(pool, failures),
