@@ -137,10 +137,10 @@ final class ExecutorPool extends HikariDataSource {
      */
     static final class EvictionPolicy implements SQLExceptionOverride {
         @java.lang.Override
-        public Override adjudicate(SQLException error) {
+        public SQLExceptionOverride.Override adjudicate(SQLException error) {
             return HandlerErrorKind.of(error.getSQLState()) == HandlerErrorKind.CONNECTION_LOST
-                    ? Override.MUST_EVICT
-                    : Override.DO_NOT_EVICT;
+                    ? SQLExceptionOverride.Override.MUST_EVICT
+                    : SQLExceptionOverride.Override.DO_NOT_EVICT;
         }
     }
 }
