@@ -10,7 +10,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The numbered steps under one heading of docs/run/failover.md. A test must take every step and every command, in order. */
+/** The numbered steps under one heading of the manual. A test must take every step and every command, in order. */
 final class Procedure {
 
     private static final Pattern STEP = Pattern.compile("(?m)^\\d+\\. (.+)$");
@@ -23,9 +23,13 @@ final class Procedure {
     private String current = "";
 
     Procedure(String heading) throws IOException {
+        this("docs/run/failover.md", heading);
+    }
+
+    Procedure(String page, String heading) throws IOException {
         List<String> sections = matches(
                 Pattern.compile("(?ms)^## " + Pattern.quote(heading) + "$(.*?)(?=^## |\\z)"),
-                Files.readString(Repository.path("docs/run/failover.md")));
+                Files.readString(Repository.path(page)));
         assertThat(sections).as("the section '%s'", heading).hasSize(1);
         steps = new ArrayDeque<>(matches(STEP, sections.get(0)));
     }
