@@ -2,6 +2,8 @@ package io.tailrace.engine;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.history.HistoryRecorder;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
@@ -215,7 +217,8 @@ public final class CdcEngine implements Part {
 
     private void supervise() {
         Duration delay = INITIAL_BACKOFF;
-        try {
+        Shared<SharedKafka> clients = SharedKafka.hold(config.kafka());
+        try (clients) {
             while (!closing.isStopped()) {
                 long startNanos = System.nanoTime();
                 String failure = acquireLeaseAndRun();

@@ -1,9 +1,13 @@
 package io.tailrace.router;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.RefusedLogins;
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.history.HistoryRecorder;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
@@ -152,11 +156,12 @@ public final class OutboxRouter implements Part {
     }
 
     private void startOrRetry(ReloadableRoutes routes) {
+        register(SharedKafka.hold(config.kafka()), Shared::close);
         Admin admin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
         try {
             attemptStart(admin, routes);
         } catch (KafkaException e) {
-            if (FailureKinds.needsOperator(e)) {
+            if (FailureKinds.needsOperator(e) && !RefusedLogins.mayPass(e, config.kafka())) {
                 String refusal = "The router cannot start. " + describe(e);
                 state.transitionTo(State.FAILED, refusal);
                 throw new StartRefused(refusal);
@@ -304,7 +309,8 @@ public final class OutboxRouter implements Part {
                 config.kafka().bootstrapServers());
         RouterGroupMembership membership = new RouterGroupMembership(admin, config);
         // Use a separate client: a topic creation quota throttles the whole connection.
-        Admin creationAdmin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
+        Admin creationAdmin = register(
+                KafkaClients.admin(ClientSettings.admin(config.kafka())), each -> each.close(Duration.ofSeconds(1)));
         register(
                 new ChannelTopicMonitor(admin, config, keeper(creationAdmin), channels, metrics).start(),
                 BackgroundLoop::close);

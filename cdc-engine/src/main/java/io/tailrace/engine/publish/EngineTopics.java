@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +31,7 @@ public record EngineTopics(TailraceConfig config) {
     private static final int HEARTBEATS_PER_ID_CHECK = 12;
 
     /** Short, so that an unreachable broker is reported as an outage and does not block the start. */
-    private static final int ADMIN_REQUEST_TIMEOUT_MS = 5_000;
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     /** Kafka's ids of the topics; empty for a missing one. */
     public record TopicIds(String rawEvents, String rawCommands, String positions) {}
@@ -134,10 +133,7 @@ public record EngineTopics(TailraceConfig config) {
     }
 
     private Admin admin() {
-        Map<String, Object> settings = ClientSettings.admin(config.kafka());
-        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, ADMIN_REQUEST_TIMEOUT_MS);
-        settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, 2 * ADMIN_REQUEST_TIMEOUT_MS);
-        return KafkaClients.admin(settings);
+        return KafkaClients.admin(ClientSettings.withCallTimeout(config.kafka(), CALL_TIMEOUT));
     }
 
     private TopicProvisioner provisioner(Admin admin, boolean create) {

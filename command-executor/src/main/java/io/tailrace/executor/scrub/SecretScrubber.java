@@ -4,6 +4,8 @@ import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.KafkaTimeouts;
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.read.ConsumerPositions;
 import io.tailrace.broker.topic.KeyPartitions;
@@ -173,7 +175,8 @@ public final class SecretScrubber implements AutoCloseable {
     @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     private void consume() throws SQLException {
         KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
-        try (var recorded = new RecordedSubscriptions.Follower(config)) {
+        Shared<SharedKafka> clients = SharedKafka.hold(config.kafka());
+        try (clients) {
             consumer.subscribe(config.topicNames().doneNotes());
             List<ScrubRequest> deferred = new ArrayList<>();
             Map<TopicPartition, OffsetAndMetadata> committed = Map.of();
@@ -190,7 +193,7 @@ public final class SecretScrubber implements AutoCloseable {
                     retryNext(deferred);
                     lastRetryMillis = clock.millis();
                 }
-                deferred.addAll(rows.scrub(pool, requests(records, recorded)));
+                deferred.addAll(rows.scrub(pool, requests(records)));
                 Map<TopicPartition, OffsetAndMetadata> offsets = finishedOffsets(consumer, deferred);
                 if (!offsets.isEmpty() && !offsets.equals(committed)) {
                     consumer.commitSync(offsets);
@@ -217,15 +220,14 @@ public final class SecretScrubber implements AutoCloseable {
         deferred.addAll(failed);
     }
 
-    private List<ScrubRequest> requests(
-            ConsumerRecords<byte[], byte[]> records, RecordedSubscriptions.Follower recorded) {
+    private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records) {
         List<ScrubRequest> requests = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : records) {
             ScrubRequest.decode(record, config.ceSource(), secrets).ifPresent(requests::add);
         }
         if (requests.stream().anyMatch(ScrubRequest::isOfDeliveredEvent)) {
             // The router has left out only the events of the subscriptions in its own configuration.
-            Stream.concat(config.subscriptions().stream(), recorded.read().stream())
+            Stream.concat(config.subscriptions().stream(), new RecordedSubscriptions(config).read().values().stream())
                     .forEach(subscription -> requests.removeIf(request -> request.isNeededBy(subscription)));
         }
         requests.forEach(request -> markLagging(request.timestampMillis()));

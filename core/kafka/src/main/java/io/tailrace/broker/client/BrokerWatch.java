@@ -43,12 +43,12 @@ final class BrokerWatch implements AutoCloseable {
     private final Set<Integer> listedCoordinators = ConcurrentHashMap.newKeySet();
 
     private BrokerWatch(KafkaProducer<?, ?> producer) throws ReflectiveOperationException {
-        this.metadata = (Metadata) field(KafkaProducer.class, "metadata").get(producer);
-        this.transactions = field(KafkaProducer.class, "transactionManager").get(producer);
+        this.metadata = (Metadata) PrivateFields.get(producer, "metadata");
+        this.transactions = PrivateFields.get(producer, "transactionManager");
         this.coordinators = List.of(
-                field(transactions.getClass(), "transactionCoordinator"),
-                field(transactions.getClass(), "consumerGroupCoordinator"));
-        Sender sender = (Sender) field(KafkaProducer.class, "sender").get(producer);
+                PrivateFields.find(transactions.getClass(), "transactionCoordinator"),
+                PrivateFields.find(transactions.getClass(), "consumerGroupCoordinator"));
+        Sender sender = (Sender) PrivateFields.get(producer, "sender");
         Runnable askForBrokers = () -> {
             // Names only the topics that a send is waiting for, which are usually none.
             metadata.requestUpdateForNewTopics();
@@ -105,12 +105,6 @@ final class BrokerWatch implements AutoCloseable {
         }
         listedCoordinators.add(node.id());
         return false;
-    }
-
-    private static Field field(Class<?> type, String name) throws NoSuchFieldException {
-        Field field = type.getDeclaredField(name);
-        field.setAccessible(true);
-        return field;
     }
 
     @Override

@@ -54,7 +54,11 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
     private volatile @Nullable Exception dropCause;
 
     protected ByteProducer(Map<String, Object> settings) {
-        super(keepingOrder(settings), new ByteArraySerializer(), new ByteArraySerializer());
+        super(
+                KafkaTimeouts.closingIdleConnections(keepingOrder(settings)),
+                new ByteArraySerializer(),
+                new ByteArraySerializer());
+        RefusedLogins.install(settings, this, "sender", "client");
         this.isTransactional = settings.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG) != null;
         Object maxBlock = settings.getOrDefault(
                 ProducerConfig.MAX_BLOCK_MS_CONFIG,

@@ -82,6 +82,15 @@ public final class ClientSettings {
         return new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles(), kafka.markerBugWarning());
     }
 
+    /** Like {@link #withShortTimeouts}, for a check whose limit decides what counts as an outage, whatever the user's is. */
+    public static KafkaConfig withCallTimeout(KafkaConfig kafka, Duration callTimeout) {
+        Map<String, String> properties = new HashMap<>(kafka.properties());
+        properties.remove(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG);
+        return withShortTimeouts(
+                new KafkaConfig(kafka.bootstrapServers(), properties, kafka.fromFiles(), kafka.markerBugWarning()),
+                callTimeout);
+    }
+
     /** Returns the limit for calls that the user or {@link #withPatience} has set, or else the fallback. */
     public static Duration callTimeout(KafkaConfig kafka, Duration fallback) {
         String millis = kafka.properties()

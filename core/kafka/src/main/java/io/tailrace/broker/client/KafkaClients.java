@@ -31,17 +31,21 @@ public final class KafkaClients {
 
     private KafkaClients() {}
 
+    /** Returns a handle of the process's {@linkplain SharedKafka shared} client, or a new client if no part runs. */
     public static Admin admin(KafkaConfig kafka) {
-        return admin(ClientSettings.admin(kafka));
+        return SharedKafka.admin(kafka).orElseGet(() -> admin(ClientSettings.admin(kafka)));
     }
 
+    /** Creates a client that is not shared. */
     public static Admin admin(Map<String, Object> settings) {
         Map<String, Object> effective = new HashMap<>(settings);
         if (!KafkaSecurityValidator.protocol(settings).equals("PLAINTEXT")) {
             effective.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, LOGIN_RETRY_MILLIS);
         }
         KafkaTimeouts.limitAdminConnections(effective);
-        return create(effective, Admin::create);
+        Admin admin = create(effective, Admin::create);
+        RefusedLogins.install(settings, admin, "client");
+        return admin;
     }
 
     public static KafkaProducer<byte[], byte[]> producer(Map<String, Object> settings) {
@@ -72,8 +76,9 @@ public final class KafkaClients {
         }
 
         private ByteConsumer(Map<String, Object> settings, PollLimit limit) {
-            super(settings, new ByteArrayDeserializer(), limit);
+            super(KafkaTimeouts.closingIdleConnections(settings), new ByteArrayDeserializer(), limit);
             this.limit = limit;
+            RefusedLogins.install(settings, this, "delegate", "client", "client");
         }
 
         @Override

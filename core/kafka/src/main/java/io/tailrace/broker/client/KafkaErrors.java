@@ -151,7 +151,9 @@ public final class KafkaErrors {
             return ". The listener expects no SASL login: check kafka.properties.security.protocol";
         }
         if (FailureKinds.hasCause(error, AuthenticationException.class)) {
-            return ". Check the credentials in kafka.properties.sasl.jaas.config";
+            return RefusedLogins.isKnownLimit(error)
+                    ? ". The brokers limit the logins per second: start fewer processes at once, or use larger brokers"
+                    : ". Check the credentials in kafka.properties.sasl.jaas.config, unless the brokers limit logins";
         }
         return FailureKinds.causes(error)
                 .filter(AuthorizationException.class::isInstance)

@@ -2,6 +2,7 @@ package io.tailrace.broker.client;
 
 import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -36,6 +37,9 @@ public final class KafkaTimeouts {
 
     /** Keeps the transaction timeouts that follow from it below the 15 minutes that brokers allow by default. */
     private static final Duration MAX_WRITE_REQUEST = Duration.ofMinutes(5);
+
+    /** Longer than the intervals of the parts' regular requests, so that none of those has to log in again. */
+    private static final Duration IDLE = Duration.ofSeconds(70);
 
     private static final Duration IDLE_MARGIN = Duration.ofSeconds(2);
 
@@ -87,6 +91,24 @@ public final class KafkaTimeouts {
         // A connection that waits for an answer also counts as idle.
         long request = millis(settings, CommonClientConfigs.REQUEST_TIMEOUT_MS_CONFIG, REQUEST.toMillis());
         settings.put(idle, Math.min(request + IDLE_MARGIN.toMillis(), millis(settings, idle, Long.MAX_VALUE)));
+    }
+
+    /**
+     * Returns a consumer's or producer's settings with a limit for idle connections, which closes the one to the bootstrap
+     * server. Kafka would keep that for nine minutes.
+     */
+    static Map<String, Object> closingIdleConnections(Map<String, Object> settings) {
+        // A connection that waits for an answer also counts as idle, and a request to join a group waits the longest.
+        long join = settings.get(ConsumerConfig.GROUP_ID_CONFIG) == null
+                ? 0
+                : millis(settings, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 300_000);
+        long request = millis(settings, CommonClientConfigs.REQUEST_TIMEOUT_MS_CONFIG, 0);
+        Map<String, Object> effective = new HashMap<>(settings);
+        addDefault(
+                effective,
+                CommonClientConfigs.CONNECTIONS_MAX_IDLE_MS_CONFIG,
+                Math.max(IDLE.toMillis(), Math.max(join, request) + REQUEST.toMillis()));
+        return effective;
     }
 
     /** The request timeout of the engine's and the router's producers: the user's, or else {@link #REQUEST}. */

@@ -3,6 +3,8 @@ package io.tailrace.broker.topic;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -12,7 +14,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.kafka.clients.producer.KafkaProducer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
@@ -20,7 +26,8 @@ import org.apache.kafka.common.TopicPartition;
  * A string key-value store on the operations topic, a compacted Kafka topic for Tailrace's own bookkeeping. Stateless.
  *
  * <p>All values go to partition 0, so they stay ordered when partitions are added. Writes are not transactional, so
- * reads need not wait for other writers' open transactions.
+ * reads need not wait for other writers' open transactions. While a part holds the {@linkplain SharedKafka shared
+ * clients}, a read fetches only the new records. Otherwise it scans the topic.
  */
 public record OperationsTopic(KafkaConfig kafka, String name) {
 
@@ -36,20 +43,32 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
 
     /** Returns the current entries whose keys start with the prefix. The returned keys omit the prefix. */
     public Map<String, String> read(String prefix) {
-        Map<String, String> values = new HashMap<>();
-        try (TopicScanner scan = TopicScanner.uncommitted(ClientSettings.withoutMetrics(kafka))) {
-            List<TopicPartition> partitions = scan.partitions(name);
-            scan.read(scan.beginningOffsets(partitions), scan.endOffsets(partitions), READ_TIMEOUT, record -> {
-                String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
-                if (key.startsWith(prefix)) {
-                    String value = record.value() == null
-                            ? null
-                            : Bytes.of(record.value()).utf8();
-                    values.compute(key.substring(prefix.length()), (any, before) -> value);
-                }
-            });
+        return read(prefix, follower -> follower.read(kafka, prefix));
+    }
+
+    /** Like {@link #read}, for a watcher that asks often. It may lack what other processes wrote within the given time. */
+    public Map<String, String> readRecent(String prefix, Duration maxAge) {
+        return read(prefix, follower -> follower.readRecent(kafka, prefix, maxAge));
+    }
+
+    private Map<String, String> read(String prefix, Function<OperationsFollower, Map<String, String>> fromMemory) {
+        Optional<Shared<SharedKafka>> held =
+                OperationsFollower.follows(prefix) ? SharedKafka.ifHeld(kafka) : Optional.empty();
+        if (held.isPresent()) {
+            try (Shared<SharedKafka> clients = held.get()) {
+                return fromMemory.apply(follower(clients.get()));
+            }
         }
-        return values;
+        Map<String, String> entries = new HashMap<>();
+        try (TopicScanner scan = scanner(kafka)) {
+            List<TopicPartition> partitions = scan.partitions(name);
+            scan.read(
+                    scan.beginningOffsets(partitions),
+                    scan.endOffsets(partitions),
+                    READ_TIMEOUT,
+                    record -> apply(record, key -> key.startsWith(prefix), entries));
+        }
+        return withoutPrefix(entries, prefix);
     }
 
     /** Writes the entries with the prefix prepended to each key, and waits for all acknowledgements. */
@@ -57,16 +76,50 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
         if (values.isEmpty()) {
             return;
         }
-        try (KafkaProducer<byte[], byte[]> producer =
-                KafkaClients.producer(ClientSettings.producer(ClientSettings.withoutMetrics(kafka)))) {
-            values.entrySet().stream()
-                    .map(each -> producer.send(new ProducerRecord<>(
-                            name,
-                            0,
-                            Bytes.utf8(prefix + each.getKey()).array(),
-                            Bytes.utf8(each.getValue()).array())))
-                    .toList()
-                    .forEach(AdminCalls::await);
+        Consumer<Producer<byte[], byte[]>> send = producer -> values.entrySet().stream()
+                .map(each -> producer.send(new ProducerRecord<>(
+                        name,
+                        0,
+                        Bytes.utf8(prefix + each.getKey()).array(),
+                        Bytes.utf8(each.getValue()).array())))
+                .toList()
+                .forEach(AdminCalls::await);
+        Optional<Shared<SharedKafka>> held = SharedKafka.ifHeld(kafka);
+        if (held.isPresent()) {
+            try (Shared<SharedKafka> clients = held.get()) {
+                follower(clients.get()).write(send);
+            }
+        } else {
+            try (Producer<byte[], byte[]> producer = producer(kafka)) {
+                send.accept(producer);
+            }
         }
+    }
+
+    private OperationsFollower follower(SharedKafka clients) {
+        return clients.attachment(OperationsFollower.class, name, () -> new OperationsFollower(clients.kafka(), name));
+    }
+
+    static TopicScanner scanner(KafkaConfig kafka) {
+        return TopicScanner.uncommitted(ClientSettings.withoutMetrics(kafka));
+    }
+
+    static Producer<byte[], byte[]> producer(KafkaConfig kafka) {
+        return KafkaClients.producer(ClientSettings.producer(ClientSettings.withoutMetrics(kafka)));
+    }
+
+    static void apply(ConsumerRecord<byte[], byte[]> record, Predicate<String> isWanted, Map<String, String> entries) {
+        String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
+        if (record.value() == null) {
+            entries.remove(key);
+        } else if (isWanted.test(key)) {
+            entries.put(key, Bytes.of(record.value()).utf8());
+        }
+    }
+
+    static Map<String, String> withoutPrefix(Map<String, String> entries, String prefix) {
+        Map<String, String> values = new HashMap<>();
+        entries.forEach((key, value) -> values.put(key.substring(prefix.length()), value));
+        return values;
     }
 }

@@ -1,16 +1,12 @@
 package io.tailrace.broker.topic;
 
-import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.apache.kafka.common.TopicPartition;
 
 /**
  * Reads and writes the subscriptions that handlers declare, for the processes whose configuration lacks them.
@@ -69,51 +65,6 @@ public record RecordedSubscriptions(TailraceConfig config) {
                     defaults.retry()));
         } catch (IllegalArgumentException forgottenOrUnreadable) {
             return Optional.empty();
-        }
-    }
-
-    /** Reads the subscriptions often, at the cost of one request while nothing was written. Not thread-safe. */
-    public static final class Follower implements AutoCloseable {
-        private final RecordedSubscriptions recorded;
-        private final TopicPartition partition;
-        private final TopicScanner scanner;
-        private final Map<String, String> entries = new HashMap<>();
-
-        /** Beyond any end at first, which causes a read from the beginning, as a truncated topic does. */
-        private long position = Long.MAX_VALUE;
-
-        public Follower(TailraceConfig config) {
-            this.recorded = new RecordedSubscriptions(config);
-            this.partition = new TopicPartition(config.topicNames().operations(), 0);
-            this.scanner = TopicScanner.uncommitted(config.kafka());
-        }
-
-        /** Returns all subscriptions that were recorded before this call. */
-        public Collection<SubscriptionConfig> read() {
-            Map<TopicPartition, Long> ends = scanner.endOffsets(List.of(partition));
-            long end = ends.getOrDefault(partition, 0L);
-            if (end != position) {
-                Map<TopicPartition, Long> from =
-                        end < position ? scanner.beginningOffsets(List.of(partition)) : Map.of(partition, position);
-                scanner.read(from, ends, OperationsTopic.READ_TIMEOUT, record -> {
-                    String key =
-                            record.key() == null ? "" : Bytes.of(record.key()).utf8();
-                    if (key.startsWith(PREFIX)) {
-                        entries.put(
-                                key.substring(PREFIX.length()),
-                                record.value() == null
-                                        ? ""
-                                        : Bytes.of(record.value()).utf8());
-                    }
-                });
-                position = end;
-            }
-            return recorded.parse(entries).values();
-        }
-
-        @Override
-        public void close() {
-            scanner.close();
         }
     }
 }

@@ -30,6 +30,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidTopicException;
@@ -240,7 +241,8 @@ public final class TopicProvisioner {
                 // The topic is verified afterwards like any other.
                 LOG.debug("Topic {} was created concurrently by another part", spec.name(), e);
             } catch (KafkaException error) {
-                if (!FailureKinds.needsOperator(error)) {
+                // A refused login may pass, and says nothing about the topic.
+                if (!FailureKinds.needsOperator(error) || error instanceof AuthenticationException) {
                     throw error;
                 }
                 refused.add(creationRefusal(spec, error));
