@@ -94,8 +94,8 @@ class SharedKafkaTest {
     @Test
     void handleAppliesItsCallersTimeout() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            KafkaConfig kafka = new KafkaConfig(
-                    "localhost:" + silent.getLocalPort(), Map.of("default.api.timeout.ms", "86400000"));
+            KafkaConfig kafka =
+                    new KafkaConfig("localhost:" + silent.getLocalPort(), Map.of("default.api.timeout.ms", "86400000"));
             Shared<SharedKafka> part = SharedKafka.hold(kafka);
             try (part;
                     Admin admin = KafkaClients.admin(ClientSettings.withCallTimeout(kafka, Duration.ofMillis(100)))) {
@@ -165,7 +165,8 @@ class SharedKafkaTest {
         KafkaConfig kafka = counted(stack);
         try (TopicView one = new TopicView(kafka, FOREVER);
                 TopicView two = new TopicView(kafka, Duration.ofSeconds(2))) {
-            assertThat(two.look(List.of(second, "absent", "il legal")).existing()).containsOnlyKeys(second);
+            assertThat(two.look(List.of(second, "absent", "il legal")).existing())
+                    .containsOnlyKeys(second);
             TopicDescription before = two.look(List.of(second)).find(second).orElseThrow();
             await().atMost(TIMEOUT).until(() -> two.untilNextLook().isZero());
 
