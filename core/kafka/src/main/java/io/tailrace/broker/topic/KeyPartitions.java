@@ -62,9 +62,14 @@ public final class KeyPartitions {
      * Returns the original partition count for operator commands, whose {@code topics.partitions} is not verified.
      *
      * @param actual the current partition count of one of Tailrace's own topics
+     * @throws io.tailrace.contract.StartRefused while the namespace grows
      */
     public static int originalCount(TailraceConfig config, int actual) {
-        return Math.min(actual, PartitionCountCheck.storedCount(config).orElse(actual));
+        return PartitionHistory.read(config)
+                .requireReady()
+                .stored()
+                .map(stored -> Math.min(actual, stored.count()))
+                .orElse(actual);
     }
 
     /** False for a partition that was added to one of Tailrace's own topics. */

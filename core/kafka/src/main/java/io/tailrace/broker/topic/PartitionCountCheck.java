@@ -1,6 +1,7 @@
 package io.tailrace.broker.topic;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.Collection;
@@ -13,7 +14,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
  * Checks at startup that the partition counts of Tailrace's own topics still map each key to the same partition.
@@ -25,9 +25,11 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  */
 public record PartitionCountCheck(Admin admin, TailraceConfig config) {
 
-    private static final String COUNT_KEY = "partition-count";
-
-    /** Calls {@link TopicProvisioner#ensure(Collection, Collection)}, accepting added partitions if they are empty. */
+    /**
+     * Calls {@link TopicProvisioner#ensure(Collection, Collection)}, accepting added partitions if they are empty.
+     *
+     * @throws StartRefused also if the namespace is not {@linkplain PartitionHistory#requireReady ready}
+     */
     public void ensureTopics(TopicProvisioner provisioner, List<TopicSpec> specs, List<TopicSpec> verifyOnly) {
         List<TopicSpec> keyed = Stream.concat(specs.stream(), verifyOnly.stream())
                 .filter(spec -> !spec.allowsMorePartitions())
@@ -38,14 +40,10 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
                 .summaryStatistics();
         int configured = config.topics().partitions();
         boolean hasAdded = counts.getMax() > configured;
+        Optional<Integer> original = originalCount(counts.getMin());
         // The provisioner reports a topic that has too few partitions.
         if (hasAdded || counts.getMin() >= configured) {
-            int original = originalCount(counts.getMin()).orElse(configured);
-            if (original != configured) {
-                throw new StartRefused(("topics.partitions is %1$d, but this installation maps keys to %2$d partitions."
-                                + " Another count breaks the order of keys. Set topics.partitions to %2$d")
-                        .formatted(configured, original));
-            }
+            original.ifPresent(this::requireConfigured);
         }
         if (hasAdded) {
             requireEmpty(found.keySet());
@@ -57,19 +55,25 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
                 verifyOnly.stream().map(TopicSpec::allowingMorePartitions).toList());
     }
 
-    /** Stores the configured partition count. The router calls this after it has verified its topics. */
+    /**
+     * Stores the configured partition count, unless one is stored. The router calls this after it has verified its topics.
+     *
+     * @throws StartRefused if the namespace has begun to grow since then
+     */
     public void storeCount() {
-        int count = config.topics().partitions();
-        if (!storedCount(config).equals(Optional.of(count))) {
-            new OperationsTopic(config).write("", Map.of(COUNT_KEY, Integer.toString(count)));
+        PartitionHistory history = PartitionHistory.read(config).requireReady();
+        requireConfigured(history.count());
+        if (history.stored().isEmpty()) {
+            PartitionHistory.store(config, StoredCount.ready(history.count()));
         }
     }
 
-    static Optional<Integer> storedCount(TailraceConfig config) {
-        try {
-            return new OperationsTopic(config).get(COUNT_KEY).map(Integer::valueOf);
-        } catch (UnknownTopicOrPartitionException e) {
-            return Optional.empty();
+    private void requireConfigured(int original) {
+        int configured = config.topics().partitions();
+        if (original != configured) {
+            throw new StartRefused(("topics.partitions is %1$d, but this installation maps keys to %2$d partitions."
+                            + " Another count breaks the order of keys. Set topics.partitions to %2$d")
+                    .formatted(configured, original));
         }
     }
 
@@ -80,7 +84,10 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
     private Optional<Integer> originalCount(int smallest) {
         List<String> commands = List.of(config.topicNames().commands());
         try {
-            return storedCount(config)
+            return PartitionHistory.read(config)
+                    .requireReady()
+                    .stored()
+                    .map(StoredCount::count)
                     .or(() -> AdminCalls.describeExisting(admin, commands).values().stream()
                             .map(topic -> Math.min(smallest, topic.partitions().size()))
                             .findAny());

@@ -3,6 +3,7 @@ package io.tailrace.broker.topic;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Topics;
@@ -92,7 +93,7 @@ public final class TopicDefaults {
                 .filter(visible::contains)
                 .toList();
         try {
-            return PartitionCountCheck.storedCount(config).or(() -> {
+            return PartitionHistory.read(config).stored().map(StoredCount::count).or(() -> {
                 // No router has stored it yet. Counts that differ, or exceed the default, may have been raised.
                 Set<Integer> counts = AdminCalls.describeExisting(admin, keyed).values().stream()
                         .map(topic -> topic.partitions().size())

@@ -1,10 +1,15 @@
 package io.tailrace.broker.topic;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerTestConfigs;
+import io.tailrace.broker.topic.PartitionHistory.EarlierCount;
+import io.tailrace.broker.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.List;
@@ -28,6 +33,37 @@ class PartitionCountCheckTest {
             assertThatThrownBy(
                             () -> new PartitionCountCheck(admin, raised).ensureTopics(provisioner, topics, List.of()))
                     .hasMessageContaining("Set topics.partitions to 1");
+        }
+    }
+
+    @Test
+    void refusesAGrowingNamespaceAndRemembersItsEarlierCount(Stack stack) {
+        KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
+        TailraceConfig old = BrokerTestConfigs.of(stack.namespace(), kafka, 1);
+        List<TopicSpec> topics = new TopicCatalog(old.topicNames(), old.topics()).engineTopics();
+        try (Admin admin = stack.admin()) {
+            TopicProvisioner provisioner = new TopicProvisioner(admin, stack.bootstrapServers(), true);
+            PartitionCountCheck check = new PartitionCountCheck(admin, old);
+            check.ensureTopics(provisioner, topics, List.of());
+            PartitionHistory.store(old, StoredCount.growing(1, 4));
+
+            String advice = "repeat: tailrace topics grow --to 4";
+            assertThatThrownBy(() -> check.ensureTopics(provisioner, topics, List.of()))
+                    .hasMessageContaining(advice);
+            assertThatThrownBy(check::storeCount).hasMessageContaining(advice);
+            assertThatThrownBy(() -> KeyPartitions.originalCount(old, 4)).hasMessageContaining(advice);
+
+            PartitionHistory.store(old, new EarlierCount("/shop/eu", 2, 1));
+            PartitionHistory.store(old, StoredCount.ready(4));
+
+            assertThatThrownBy(check::storeCount).hasMessageContaining("Set topics.partitions to 4");
+            PartitionHistory history = PartitionHistory.read(old);
+            byte[] key = Bytes.utf8("order-1").array();
+            int present = KeyPartitions.partitionFor(key, 4);
+            assertThat(history.partitionsOf(key)).containsExactly(0, present);
+            assertThat(history.rawPartition("/shop/eu", key, new Place(2, 7))).isZero();
+            assertThat(history.rawPartition("/shop/eu", key, new Place(3, 7))).isEqualTo(present);
+            assertThat(history.rawPartition("/shop", key, new Place(0, 7))).isEqualTo(present);
         }
     }
 }
