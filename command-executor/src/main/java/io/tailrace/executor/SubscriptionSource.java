@@ -2,6 +2,7 @@ package io.tailrace.executor;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicRisks;
@@ -236,14 +237,11 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     }
 
     private void consume(List<String> initialized) {
+        EventDecoder decoder =
+                new EventDecoder(subscription, config.topicNames(), config.ceSource(), PartitionHistory.read(config));
         topics = List.copyOf(initialized);
         nextRiskCheck = Deadline.after(Duration.ZERO);
         Supplier<List<String>> toRead = () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics;
-        EventDecoder decoder = new EventDecoder(
-                subscription,
-                config.topicNames(),
-                config.ceSource(),
-                config.topics().partitions());
         workers.consume(new ConsumerSpec(
                 patterns.group(), toRead, decoder, topicIdHashes, patterns.clientIdSuffix(), patterns));
     }

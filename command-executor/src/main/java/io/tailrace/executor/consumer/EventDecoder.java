@@ -1,7 +1,7 @@
 package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
@@ -35,10 +35,11 @@ public final class EventDecoder implements DueRecordDecoder {
     private final String redeliveryTopic;
     private final String ownSource;
     private final String rawTopic;
-    private final int rawPartitions;
+    private final PartitionHistory rawPartitions;
 
     /** @param ownSource the {@code ce_source} whose events this executor handles */
-    public EventDecoder(SubscriptionConfig subscription, Topics topics, String ownSource, int rawPartitions) {
+    public EventDecoder(
+            SubscriptionConfig subscription, Topics topics, String ownSource, PartitionHistory rawPartitions) {
         this.subscription = subscription;
         this.redeliveryTopic = topics.redelivery(subscription.name());
         this.ownSource = ownSource;
@@ -76,7 +77,7 @@ public final class EventDecoder implements DueRecordDecoder {
         String key = DueRecordDecoder.orderingKey(headers);
         Bytes recordKey = Bytes.utf8(key == null ? id.toString() : key);
         RawMetadata raw = new RawMetadata(
-                KeyPartitions.partitionFor(recordKey.array(), rawPartitions),
+                rawPartitions.rawPartition(ownSource, recordKey.array(), seq),
                 seq.offset(),
                 CommitTime.of(headers).orElse(record.timestamp()));
         ClaimRequest row = new ClaimRequest(

@@ -3,6 +3,9 @@ package io.tailrace.executor.consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.broker.topic.PartitionHistory.EarlierCount;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -18,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -34,7 +38,24 @@ class EventDecoderTest {
     private static final String REDELIVERY = TOPICS.redelivery("billing");
 
     private final EventDecoder decoder = new EventDecoder(
-            new SubscriptionConfig("billing", List.of("sales.order.*", "sales.refund.v2")), TOPICS, "shop/db", 12);
+            new SubscriptionConfig("billing", List.of("sales.order.*", "sales.refund.v2")),
+            TOPICS,
+            "shop/db",
+            new PartitionHistory(12, Optional.empty(), List.of(new EarlierCount("shop/db", 2, 1))));
+
+    @Test
+    void findsTheRawPartitionByTheCountOfTheEventsEpoch() {
+        Headers event =
+                headers(UUID.randomUUID(), "sales.order.placed").build().with(HeaderName.CE_PARTITIONKEY, "order-1");
+        int present = KeyPartitions.partitionFor(Bytes.utf8("order-1").array(), 12);
+
+        assertThat(Stream.of("2:17", "3:17"))
+                .map(seq ->
+                        decode(ROUTED, event.with(HeaderName.SEQ, seq), "{}").orElseThrow())
+                .map(due -> due.headers().intValue(HeaderName.ORIGIN_PARTITION).orElseThrow())
+                .doesNotHaveDuplicates()
+                .containsExactly(0, present);
+    }
 
     @Test
     void decodesPlaceAndContentFromHeaders() {

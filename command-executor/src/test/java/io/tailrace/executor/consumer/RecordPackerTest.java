@@ -3,6 +3,7 @@ package io.tailrace.executor.consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -30,8 +31,8 @@ class RecordPackerTest {
     @Property(tries = 200)
     void unpacksEventAsItWasDecoded(@ForAll long seed) throws Exception {
         Random random = new Random(seed);
-        EventDecoder decoder =
-                new EventDecoder(new SubscriptionConfig("billing", List.of("sales.*")), TOPICS, "shop/db", 12);
+        EventDecoder decoder = new EventDecoder(
+                new SubscriptionConfig("billing", List.of("sales.*")), TOPICS, "shop/db", PartitionHistory.of(12));
         ConsumerRecord<byte[], byte[]> record =
                 record("shop.events.sales", random, random.nextBoolean() ? null : text(random));
         DueRecord due = decoder.decode(record);

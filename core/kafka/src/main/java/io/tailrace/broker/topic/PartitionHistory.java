@@ -3,12 +3,17 @@ package io.tailrace.broker.topic;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Place;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
@@ -53,9 +58,10 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
             return switch (state) {
                 case READY -> Optional.empty();
                 case GROWING ->
-                    Optional.of(("the namespace is growing from %1$d to %2$d partitions. Wait until that has ended. If it"
-                                    + " was interrupted, repeat: tailrace topics grow --to %2$d")
-                            .formatted(count, target));
+                    Optional.of(
+                            ("the namespace is growing from %1$d to %2$d partitions. Wait until that has ended. If it"
+                                            + " was interrupted, repeat: tailrace topics grow --to %2$d")
+                                    .formatted(count, target));
             };
         }
 
@@ -75,9 +81,10 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
                                 Integer.parseInt(words[2]))
                         : ready(Integer.parseInt(text));
             } catch (IllegalArgumentException e) {
-                StartRefused refused = new StartRefused(("the operations topic holds the partition count '%s', which this"
-                                + " release does not know. Use the release that wrote it")
-                        .formatted(text));
+                StartRefused refused =
+                        new StartRefused(("the operations topic holds the partition count '%s', which this"
+                                        + " release does not know. Use the release that wrote it")
+                                .formatted(text));
                 refused.initCause(e);
                 throw refused;
             }
@@ -120,6 +127,15 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
                         .toList());
     }
 
+    /** Like {@link #read}, for a reader that also works without the right to read the operations topic. */
+    public static PartitionHistory readIfAllowed(TailraceConfig config) {
+        try {
+            return read(config);
+        } catch (TopicAuthorizationException e) {
+            return of(config.topics().partitions());
+        }
+    }
+
     /** A source's name may contain slashes. */
     private static EarlierCount parseEarlier(String sourceAndEpoch, String count) {
         int slash = sourceAndEpoch.lastIndexOf('/');
@@ -152,6 +168,10 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
         return this;
     }
 
+    public PartitionHistory withCount(int present) {
+        return new PartitionHistory(present, stored, earlier);
+    }
+
     /** Returns the partition of the raw topic to which the engine wrote a row. */
     public int rawPartition(String source, byte[] recordKey, Place seq) {
         int then = earlier.stream()
@@ -169,5 +189,20 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
                 .distinct()
                 .sorted()
                 .toList();
+    }
+
+    /**
+     * Groups the partitions of a raw topic by the growth that added them. Reading one group after the other meets each
+     * key's records in order. A namespace that has never grown has one group.
+     */
+    public Collection<Map<TopicPartition, Long>> inOrderOfGrowth(Map<TopicPartition, Long> offsets) {
+        Map<Long, Map<TopicPartition, Long>> groups = new TreeMap<>();
+        offsets.forEach((partition, offset) -> {
+            long outgrown = earlier.stream()
+                    .filter(each -> each.count() <= partition.partition())
+                    .count();
+            groups.computeIfAbsent(outgrown, any -> new HashMap<>()).put(partition, offset);
+        });
+        return groups.values();
     }
 }

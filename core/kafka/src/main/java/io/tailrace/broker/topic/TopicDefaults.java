@@ -93,16 +93,19 @@ public final class TopicDefaults {
                 .filter(visible::contains)
                 .toList();
         try {
-            return PartitionHistory.read(config).stored().map(StoredCount::count).or(() -> {
-                // No router has stored it yet. Counts that differ, or exceed the default, may have been raised.
-                Set<Integer> counts = AdminCalls.describeExisting(admin, keyed).values().stream()
-                        .map(topic -> topic.partitions().size())
-                        .collect(Collectors.toSet());
-                return counts.stream()
-                        .filter(count ->
-                                counts.size() == 1 && count < config.topics().partitions())
-                        .findAny();
-            });
+            return PartitionHistory.read(config)
+                    .stored()
+                    .map(StoredCount::count)
+                    .or(() -> {
+                        // No router has stored it yet. Counts that differ, or exceed the default, may have been raised.
+                        Set<Integer> counts = AdminCalls.describeExisting(admin, keyed).values().stream()
+                                .map(topic -> topic.partitions().size())
+                                .collect(Collectors.toSet());
+                        return counts.stream()
+                                .filter(count -> counts.size() == 1
+                                        && count < config.topics().partitions())
+                                .findAny();
+                    });
         } catch (TopicAuthorizationException e) {
             return Optional.empty();
         }

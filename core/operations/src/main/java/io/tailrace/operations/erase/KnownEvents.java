@@ -3,6 +3,7 @@ package io.tailrace.operations.erase;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -136,7 +137,9 @@ final class KnownEvents {
             Map<TopicPartition, Long> ends = new HashMap<>();
             if (!partitions.isEmpty()) {
                 ends.putAll(AdminCalls.highWatermarks(config.kafka(), partitions));
-                readRanges(scanner, starts, ends, reader);
+                PartitionHistory.readIfAllowed(config)
+                        .inOrderOfGrowth(ends)
+                        .forEach(group -> readRanges(scanner, starts, group, reader));
             }
             for (String topic : destinations) {
                 if (!unreadable.contains(topic)) {

@@ -32,7 +32,7 @@ public final class LaneView<T> {
      * Identifies a row within its lane. A place alone does not, because places repeat across partitions, and the lane
      * of a destination has the same key in all of them.
      *
-     * @param partition of the changelog, which is also that of the raw topic
+     * @param partition of the changelog, which is also that of the raw topic unless growth has moved the row
      */
     public record Location(Place place, int partition) implements Comparable<Location> {
 

@@ -8,10 +8,13 @@ import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.lanes.LaneView;
@@ -23,6 +26,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
@@ -46,7 +50,11 @@ final class UndeliveredEvents {
     /** The ids that their dead letters had. */
     private final Set<String> replayed = new HashSet<>();
 
-    private UndeliveredEvents() {}
+    private final int partitions;
+
+    private UndeliveredEvents(int partitions) {
+        this.partitions = partitions;
+    }
 
     /**
      * Reads offsets, lanes, dead letters and replays. An event passes them in that order, so one that moves on meanwhile
@@ -55,7 +63,8 @@ final class UndeliveredEvents {
      * @param scan reads the dead letters, and leaves their events out itself
      */
     static UndeliveredEvents read(TailraceConfig config, RawEventScan scan) {
-        UndeliveredEvents events = new UndeliveredEvents();
+        UndeliveredEvents events =
+                new UndeliveredEvents(PartitionHistory.read(config).count());
         String changelog = StoredRowPrefix.changelog(config.namespace());
         try (Admin admin = KafkaClients.admin(config.kafka())) {
             if (AdminCalls.describeExisting(admin, List.of(changelog)).isEmpty()) {
@@ -66,8 +75,8 @@ final class UndeliveredEvents {
                             partition.topic().equals(config.topicNames().rawEvents()))
                     .finishedUpTo()
                     .forEach((partition, offset) -> events.readUpTo.put(partition.partition(), offset));
-            LaneView<Boolean> lanes =
-                    LaneView.of((lane, place) -> lane.channel().equals(Topics.EVENTS));
+            LaneView<Boolean> lanes = LaneView.of((lane, place) ->
+                    lane.channel().equals(Topics.EVENTS) && lane.source().equals(config.ceSource()));
             new CompactedTopicReader(config.kafka(), changelog).scan(partition -> true, READ_TIMEOUT, lanes::apply);
             lanes.lanes().values().forEach(lane -> events.waiting.addAll(lane.keySet()));
             scan.readRefusals();
@@ -107,8 +116,13 @@ final class UndeliveredEvents {
             throw new OperationFailedException("Cannot tell which events the router has published, because Kafka lacks"
                     + " its offsets or its changelog. Start the router, then repeat the command");
         }
+        // Growth moves a waiting row to its key's new partition, unless it waits in the lane of a destination.
+        byte[] key = Bytes.utf8(
+                        Objects.requireNonNullElse(row.orderingKey(), row.id().toString()))
+                .array();
         return row.rawOffset() >= offset
                 || waiting.contains(new Location(row.place(), row.rawPartition()))
+                || waiting.contains(new Location(row.place(), KeyPartitions.partitionFor(key, partitions)))
                 || replayed.contains(letterId(event.placedHeaders()));
     }
 }

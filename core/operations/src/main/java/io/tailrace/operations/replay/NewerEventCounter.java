@@ -9,6 +9,7 @@ import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -21,14 +22,16 @@ import io.tailrace.operations.lanes.LaneView;
 import io.tailrace.operations.lanes.LaneView.Location;
 import io.tailrace.operations.replay.Replay.NewerCount;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -73,48 +76,75 @@ final class NewerEventCounter {
         try (TopicScanner scanner = TopicScanner.strict(config.kafka())) {
             int partitions = KeyPartitions.originalCount(
                     config, scanner.partitionsIfAny(rawTopic).size());
-            Map<Integer, List<DeadLetter>> byPartition = new TreeMap<>();
-            keyed.forEach(letter -> byPartition
-                    .computeIfAbsent(partitionOf(letter, partitions), any -> new ArrayList<>())
-                    .add(letter));
+            PartitionHistory history = PartitionHistory.read(config).withCount(partitions);
+            Map<List<Integer>, List<DeadLetter>> byPartitions =
+                    keyed.stream().collect(Collectors.groupingBy(letter -> history.partitionsOf(recordKey(letter))));
             Map<TopicPartition, Long> routerOffsets = routerOffsets();
             ScanLimit limit = ScanLimit.total(SCAN_TIMEOUT);
             Map<String, NewerCount> newer = new HashMap<>();
-            byPartition.forEach((partition, partitionLetters) -> {
-                long end = routerOffsets.getOrDefault(new TopicPartition(rawTopic, partition), 0L);
-                newer.putAll(count(scanner, partition, partitionLetters, end, deadLetterIds, limit));
-            });
+            for (List<DeadLetter> group : byPartitions.values()) {
+                newer.putAll(count(scanner, history, group, routerOffsets, deadLetterIds, limit));
+            }
             return newer;
         }
     }
 
+    /** @param letters whose keys have had the same partitions */
     private Map<String, NewerCount> count(
             TopicScanner scanner,
-            int partition,
+            PartitionHistory history,
             List<DeadLetter> letters,
-            long end,
+            Map<TopicPartition, Long> routerOffsets,
             Set<String> deadLetterIds,
             ScanLimit limit) {
+        int present = partitionOf(letters.get(0), history.count());
         LaneView<Boolean> waiting = LaneView.ofKeys(Topics.EVENTS);
         boolean isComplete = waiting.read(
-                scanner, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), partition), limit);
-        Tally tally = new Tally(letters, deadLetterIds, waiting);
-        TopicPartition from = new TopicPartition(rawTopic, partition);
-        long logStart = scanner.beginningOffsets(List.of(from)).getOrDefault(from, 0L);
-        long first =
-                letters.stream().mapToLong(letter -> offset(letter) + 1).min().orElse(0);
-        // In a recreated topic every record is newer, so read from the start.
-        boolean isRecreated = end < first;
-        long start = isRecreated ? logStart : Math.max(logStart, first);
-        isComplete &= scanner.scan(Map.of(from, start), Map.of(from, end), limit, tally::add)
-                .isComplete();
+                scanner, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), present), limit);
+        Tally tally = new Tally(letters, deadLetterIds, waiting, present);
+        Set<String> trimmed = new HashSet<>();
+        for (int partition : history.partitionsOf(recordKey(letters.get(0)))) {
+            Map<String, Long> firsts = firstNewerOffsets(history, letters, partition);
+            if (firsts.isEmpty()) {
+                continue;
+            }
+            TopicPartition from = new TopicPartition(rawTopic, partition);
+            long logStart = scanner.beginningOffsets(List.of(from)).getOrDefault(from, 0L);
+            long end = routerOffsets.getOrDefault(from, 0L);
+            long first = Collections.min(firsts.values());
+            // In a recreated topic every record is newer, so read from the start.
+            boolean isRecreated = end < first;
+            long start = isRecreated ? logStart : Math.max(logStart, first);
+            isComplete &= scanner.scan(Map.of(from, start), Map.of(from, end), limit, tally::add)
+                    .isComplete();
+            firsts.forEach((letter, offset) -> {
+                if (!isRecreated && offset < logStart) {
+                    trimmed.add(letter);
+                }
+            });
+        }
         tally.accumulate();
         Map<String, NewerCount> newer = new HashMap<>();
         for (DeadLetter letter : letters) {
-            boolean isTrimmed = !isRecreated && offset(letter) + 1 < logStart;
-            newer.put(letter.key(), new NewerCount(tally.newerThan(letter), isComplete && !isTrimmed));
+            newer.put(
+                    letter.key(),
+                    new NewerCount(tally.newerThan(letter), isComplete && !trimmed.contains(letter.key())));
         }
         return newer;
+    }
+
+    /** By {@link DeadLetter#key()}. Omits a dead letter whose key had left the partition before its event. */
+    private static Map<String, Long> firstNewerOffsets(
+            PartitionHistory history, List<DeadLetter> letters, int partition) {
+        Map<String, Long> firsts = new HashMap<>();
+        for (DeadLetter letter : letters) {
+            Place place = letter.place().orElseThrow();
+            int own = history.rawPartition(letter.source(), recordKey(letter), place);
+            if (own <= partition) {
+                firsts.put(letter.key(), own == partition ? place.offset() + 1 : 0);
+            }
+        }
+        return firsts;
     }
 
     private Map<TopicPartition, Long> routerOffsets() {
@@ -125,17 +155,16 @@ final class NewerEventCounter {
 
     /** Returns the partition of the ordering key, as all Tailrace producers compute it. */
     static int partitionOf(DeadLetter letter, int partitions) {
-        byte[] key = Bytes.utf8(letter.orderingKey().orElse("")).array();
-        return KeyPartitions.partitionFor(key, partitions);
+        return KeyPartitions.partitionFor(recordKey(letter), partitions);
+    }
+
+    private static byte[] recordKey(DeadLetter letter) {
+        return Bytes.utf8(letter.orderingKey().orElse("")).array();
     }
 
     static LaneKey keyOf(DeadLetter letter) {
         return LaneKey.of(
                 letter.channel(), letter.source(), letter.orderingKey().orElse(""), "");
-    }
-
-    private static long offset(DeadLetter letter) {
-        return letter.place().map(Place::offset).orElse(0L);
     }
 
     /** Accumulates the number of newer delivered events for each dead letter. */
@@ -146,8 +175,10 @@ final class NewerEventCounter {
 
         private final Set<String> deadLetterIds;
         private final LaneView<Boolean> waiting;
+        private final int lanePartition;
 
-        Tally(List<DeadLetter> letters, Set<String> deadLetterIds, LaneView<Boolean> waiting) {
+        Tally(List<DeadLetter> letters, Set<String> deadLetterIds, LaneView<Boolean> waiting, int lanePartition) {
+            this.lanePartition = lanePartition;
             this.deadLetterIds = deadLetterIds;
             this.waiting = waiting;
             for (DeadLetter letter : letters) {
@@ -173,7 +204,7 @@ final class NewerEventCounter {
                             Topics.EVENTS,
                             headers.text(HeaderName.CE_ID).orElse(""),
                             headers.with(HeaderName.SEQ, place.get().text())))
-                    || waiting.lane(key).containsKey(new Location(place.get(), record.partition()))) {
+                    || waiting.lane(key).containsKey(new Location(place.get(), lanePartition))) {
                 return;
             }
             Place older = letters.lowerKey(place.get());

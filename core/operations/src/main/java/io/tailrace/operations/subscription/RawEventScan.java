@@ -4,6 +4,7 @@ import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
@@ -110,15 +111,17 @@ public final class RawEventScan implements AutoCloseable {
         refused = leftOut;
         omitted = 0;
         lastEnds.putAll(ends);
-        ScanResult result = scanner.scanBatches(from, ends, ScanLimit.idle(READ_TIMEOUT), records -> {
-            List<Event> events = select(records, window, leftOut);
-            if (!events.isEmpty()) {
-                visitor.visit(events);
+        for (Map<TopicPartition, Long> group : PartitionHistory.read(config).inOrderOfGrowth(ends)) {
+            ScanResult result = scanner.scanBatches(from, group, ScanLimit.idle(READ_TIMEOUT), records -> {
+                List<Event> events = select(records, window, leftOut);
+                if (!events.isEmpty()) {
+                    visitor.visit(events);
+                }
+            });
+            if (!result.isComplete()) {
+                throw new OperationFailedException("Kafka returned no records of " + result.timedOut()
+                        + " in time: check the brokers and repeat the command");
             }
-        });
-        if (!result.isComplete()) {
-            throw new OperationFailedException("Kafka returned no records of " + result.timedOut()
-                    + " in time: check the brokers and repeat the command");
         }
         return omitted;
     }

@@ -3,6 +3,7 @@ package io.tailrace.operations.trace;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -90,11 +91,12 @@ public final class RawEvents implements AutoCloseable {
     /**
      * Reads the rest of the window.
      *
-     * @param key limits the read to this key's partition
+     * @param key limits the read to this key's partitions
      * @return false if the time ran out
      */
     public boolean readRest(Optional<String> key, BooleanSupplier hasEnough, Consumer<Event> reader) {
-        List<TopicPartition> wanted = key.map(text -> TopicSearch.partitionsOf(config, partitions, text))
+        List<TopicPartition> wanted = key.map(
+                        text -> TopicSearch.partitionsOf(PartitionHistory.readIfAllowed(config), partitions, text))
                 .orElse(partitions);
         long length = FIRST_STEP;
         while (wanted.stream().anyMatch(unread::containsKey) && !hasEnough.getAsBoolean()) {

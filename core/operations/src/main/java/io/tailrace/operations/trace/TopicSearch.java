@@ -3,6 +3,7 @@ package io.tailrace.operations.trace;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the committed records of some rows, reading only a limited amount of a Kafka topic for each. While it looks for
@@ -53,6 +55,7 @@ final class TopicSearch implements AutoCloseable {
     private final Map<TopicPartition, NavigableMap<Long, Long>> read = new HashMap<>();
 
     private Set<String> ids = Set.of();
+    private @Nullable PartitionHistory history;
     private long keptBytes;
     private boolean wasCut;
 
@@ -89,7 +92,7 @@ final class TopicSearch implements AutoCloseable {
             ends.putAll(scanner.endOffsets(all));
         }
         List<TopicPartition> partitions =
-                key.map(text -> partitionsOf(config, all, text)).orElse(all);
+                key.map(text -> partitionsOf(history(), all, text)).orElse(all);
         long maxBytes = MAX_BYTES / partitions.size();
         if (!isFound.getAsBoolean()) {
             scanner.offsetsSince(partitions, Math.max(0, from.toEpochMilli()))
@@ -109,14 +112,26 @@ final class TopicSearch implements AutoCloseable {
         return wasCut;
     }
 
-    /** Partitions that were added later are used in some topics and ignored in others, so a key may have two. */
-    static List<TopicPartition> partitionsOf(TailraceConfig config, List<TopicPartition> all, String key) {
-        return Stream.of(Math.min(all.size(), config.topics().partitions()), all.size())
-                .map(count -> new TopicPartition(
-                        all.get(0).topic(),
-                        KeyPartitions.partitionFor(Bytes.utf8(key).array(), count)))
+    /**
+     * Returns the partitions that may hold a key's records: each that it has had, and one more if partitions were added
+     * by hand, because those are used in some topics and ignored in others.
+     */
+    static List<TopicPartition> partitionsOf(PartitionHistory history, List<TopicPartition> all, String key) {
+        byte[] recordKey = Bytes.utf8(key).array();
+        return Stream.concat(
+                        history.partitionsOf(recordKey).stream(),
+                        Stream.of(KeyPartitions.partitionFor(recordKey, all.size())))
+                .filter(partition -> partition < all.size())
                 .distinct()
+                .map(partition -> new TopicPartition(all.get(0).topic(), partition))
                 .toList();
+    }
+
+    private PartitionHistory history() {
+        if (history == null) {
+            history = PartitionHistory.readIfAllowed(config);
+        }
+        return history;
     }
 
     private void read(TopicPartition partition, long wanted, long maxBytes, BooleanSupplier isFound) {

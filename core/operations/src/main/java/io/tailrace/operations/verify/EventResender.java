@@ -109,7 +109,7 @@ public final class EventResender implements AutoCloseable {
                 .build();
         return new ProducerRecord<>(
                 config.topicNames().retry(Topics.EVENTS),
-                record.partition(),
+                null, // The key's partition, which differs from the record's if the namespace has grown since.
                 record.key(),
                 record.value(),
                 KafkaHeaders.toKafka(headers));

@@ -7,7 +7,7 @@ import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
@@ -314,17 +314,18 @@ final class TopicEvidence {
 
     /** The audit feed only says where to look. It never proves a delivery. */
     private void readAuditFeed() {
+        PartitionHistory partitions = PartitionHistory.readIfAllowed(config);
         read(window(topics.auditFeed(), false), List.of(Topics.EVENTS), record -> {
             Headers headers = KafkaHeaders.fromKafka(record.headers());
             String named = headers.text(HeaderName.DESTINATION).orElse("");
             if (!named.isEmpty() && record.key() != null) {
                 fact(Kind.AUDIT, Topics.EVENTS, record, headers).ifPresent(fact -> {
-                    int rawPartition = KeyPartitions.partitionFor(
-                            record.key(), config.topics().partitions());
+                    Optional<Place> seq = headers.place(HeaderName.SEQ);
                     look.add(fact.at(
                             named,
-                            rawPartition,
-                            headers.place(HeaderName.SEQ).map(Place::offset).orElse(-1L)));
+                            seq.map(place -> partitions.rawPartition(ceSource, record.key(), place))
+                                    .orElse(0),
+                            seq.map(Place::offset).orElse(-1L)));
                     destinations.of(fact);
                     List.of(named.split(",", -1)).forEach(destinations::add);
                 });
