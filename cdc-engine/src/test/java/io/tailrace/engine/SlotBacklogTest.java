@@ -130,6 +130,34 @@ class SlotBacklogTest {
         RefusalTest.assertRefused(stack, raised, "Set topics.partitions to 3");
     }
 
+    /** An engine that may not read the operations topic learns of a growth only from its position. */
+    @Tag("long")
+    @Test
+    void refusesBlockedPositionAndThenTheCountFromBeforeAGrowth(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        TailraceConfig config = EngineFixture.config(stack);
+        assertThat(PositionGuard.obstacles(config)).singleElement().asString().contains("has no position");
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            fixture.awaitState(Health.State.READY);
+            assertThat(PositionGuard.obstacles(config))
+                    .singleElement()
+                    .asString()
+                    .contains("An engine runs");
+        }
+        try (PositionGuard guard = PositionGuard.acquire(config)) {
+            PositionGuard.Fenced fenced = guard.fence();
+            fenced.block(fenced.require());
+        }
+        RefusalTest.assertRefused(stack, config, "has blocked its position");
+
+        try (PositionGuard guard = PositionGuard.acquire(config)) {
+            PositionGuard.Fenced fenced = guard.fence();
+            assertThat(fenced.isBlocked()).isTrue();
+            fenced.open(fenced.require().withEpoch(2), 6);
+        }
+        RefusalTest.assertRefused(stack, config, "Set topics.partitions to 6");
+    }
+
     @Tag("long")
     @ParameterizedTest
     @ValueSource(

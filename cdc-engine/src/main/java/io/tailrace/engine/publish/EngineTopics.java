@@ -101,14 +101,14 @@ public record EngineTopics(TailraceConfig config) {
     public Optional<WalPosition> lastPosition(TopicIds ids) {
         return ids.positions().isEmpty()
                 ? Optional.empty()
-                : positions().readLast(ids).map(PositionTopic.StoredPosition::position);
+                : positions().readLast(ids).map(StoredPosition::position);
     }
 
     /** Runs the steps of a takeover that change nothing, and fails as the takeover would. */
     public void checkTakeover() {
         positions()
                 .readLast(ensure(false))
-                .map(PositionTopic.StoredPosition::writer)
+                .map(StoredPosition::writer)
                 .filter(writer -> !writer.isEmpty())
                 .ifPresent(positions()::requireAccess);
         createProducer().close();

@@ -36,18 +36,19 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(90);
 
     /**
-     * @param writer the transactional id of an external producer, or empty
-     * @param timestampMs of the record
-     */
-    record StoredPosition(WalPosition position, String writer, long timestampMs) {}
-
-    /**
      * Reads the last committed position. Call it after {@code initTransactions()}; until then the previous lease holder
      * may still commit.
      *
-     * @throws StartRefused if the position cannot be parsed, or the partition count was raised for the same raw topics
+     * @throws StartRefused if the position cannot be parsed, is blocked, or was written with another partition count
      */
     Optional<StoredPosition> readLast(EngineTopics.TopicIds ids) {
+        Optional<StoredPosition> last = read();
+        last.ifPresent(stored -> requireUsable(stored, ids));
+        return last;
+    }
+
+    /** Like {@link #readLast}, but accepts any partition count. */
+    Optional<StoredPosition> read() {
         Optional<CompactedTopicReader.LatestRecord> live =
                 new CompactedTopicReader(kafka, topic).read(Bytes.utf8(slot), READ_TIMEOUT);
         if (live.isEmpty()) {
@@ -57,13 +58,10 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
         try {
             WalPosition position =
                     WalPosition.parse(text).withDefaultTimes(live.get().timestampMs());
-            if (position.resourceIds().rawEvents().equals(ids.rawEvents())
-                    && position.resourceIds().rawCommands().equals(ids.rawCommands())) {
-                refuseRaisedCount(live.get().headers());
-            }
             return Optional.of(new StoredPosition(
                     position,
                     header(live.get().headers(), WRITER_HEADER).orElse(""),
+                    header(live.get().headers(), PARTITIONS_HEADER).map(Integer::valueOf),
                     live.get().timestampMs()));
         } catch (IllegalArgumentException e) {
             StartRefused refused = new StartRefused("The position of slot %s at offset %d of %s cannot be read: %s"
@@ -103,13 +101,28 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
         }
     }
 
-    private void refuseRaisedCount(Headers headers) {
-        Optional<String> stored = header(headers, PARTITIONS_HEADER);
-        if (stored.isPresent() && Integer.parseInt(stored.get()) < partitions) {
+    private void requireUsable(StoredPosition stored, EngineTopics.TopicIds ids) {
+        if (stored.isBlocked()) {
+            throw new StartRefused(("Slot %s must not be captured to this cluster, because 'tailrace topics grow' or"
+                            + " 'tailrace topics move' has blocked its position. Repeat that verb if it was interrupted."
+                            + " After a move, use the new cluster")
+                    .formatted(slot));
+        }
+        WalPosition position = stored.position();
+        int mapped = stored.partitions().orElse(partitions);
+        boolean hasSameTopics = position.resourceIds().rawEvents().equals(ids.rawEvents())
+                && position.resourceIds().rawCommands().equals(ids.rawCommands());
+        // A first start may have stated too many partitions. In a later epoch, this engine has missed a growth.
+        boolean mayLower = position.epoch() == WalPosition.FIRST_EPOCH;
+        if (hasSameTopics && (mapped < partitions || (mapped > partitions && !mayLower))) {
             throw new StartRefused(("topics.partitions is %1$s, but the engine has mapped keys to %2$s partitions."
                             + " Another count breaks the order of keys. Set topics.partitions to %2$s")
-                    .formatted(partitions, stored.get()));
+                    .formatted(partitions, mapped));
         }
+    }
+
+    PositionTopic withPartitions(int count) {
+        return new PositionTopic(kafka, topic, slot, count);
     }
 
     private static Optional<String> header(Headers headers, String name) {

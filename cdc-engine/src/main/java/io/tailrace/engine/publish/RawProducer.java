@@ -6,10 +6,10 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.mapping.CapturedRecord;
 import io.tailrace.engine.position.WalPosition;
-import io.tailrace.engine.publish.PositionTopic.StoredPosition;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.utils.Utils;
@@ -77,19 +77,28 @@ public final class RawProducer implements AutoCloseable {
      * @throws org.apache.kafka.common.KafkaException also if an earlier transaction {@linkplain DroppedMarkers hangs}
      */
     public Optional<WalPosition> takeOverPosition(EngineTopics.TopicIds ids) {
+        return takeOver(() -> positions.readLast(ids)).map(StoredPosition::position);
+    }
+
+    /** Like {@link #takeOverPosition}, for a caller that writes no rows and so accepts any partition count. */
+    public Optional<StoredPosition> takeOver() {
+        return takeOver(positions::read);
+    }
+
+    private Optional<StoredPosition> takeOver(Supplier<Optional<StoredPosition>> read) {
         droppedMarkers.resolve(
                 own,
                 externalId.isEmpty() ? List.of(own.transactionalId()) : List.of(own.transactionalId(), externalId),
-                () -> positions.readLast(ids).map(StoredPosition::timestampMs));
-        Optional<StoredPosition> last = positions.readLast(ids);
+                () -> read.get().map(StoredPosition::timestampMs));
+        Optional<StoredPosition> last = read.get();
         String writer = last.map(StoredPosition::writer).orElse("");
         if (writer.equals(externalId)) {
             switchToExternal();
         } else if (!writer.isEmpty()) {
             positions.fence(writer);
-            last = positions.readLast(ids);
+            last = read.get();
         }
-        return last.map(StoredPosition::position);
+        return last;
     }
 
     /** Sends a record, starting a transaction if needed. A failure is reported by the commit at the latest. */
@@ -138,6 +147,12 @@ public final class RawProducer implements AutoCloseable {
     /** Writes a position and commits the transaction. Any failure ends the run. */
     public void commit(WalPosition position) {
         send(position);
+        commit();
+    }
+
+    /** Commits a position for engines with another partition count. */
+    public void commit(WalPosition position, int partitions) {
+        sink.send(positions.withPartitions(partitions).toRecord(position, externalId));
         commit();
     }
 

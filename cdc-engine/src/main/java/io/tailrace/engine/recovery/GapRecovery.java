@@ -1,6 +1,5 @@
 package io.tailrace.engine.recovery;
 
-import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -30,7 +29,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -65,11 +63,6 @@ import org.slf4j.LoggerFactory;
 public final class GapRecovery {
 
     private static final Logger LOG = LoggerFactory.getLogger(GapRecovery.class);
-
-    /** A refused engine in a restart loop holds the lease briefly on each attempt. */
-    private static final Duration LEASE_TIMEOUT = Duration.ofSeconds(10);
-
-    private static final Duration LEASE_POLL_INTERVAL = Duration.ofMillis(200);
 
     /** For gaps that were noticed late, and for positions of release 0.1.0, which do not record open transactions. */
     private static final Duration LOOKBACK_MARGIN = Duration.ofDays(1);
@@ -113,7 +106,7 @@ public final class GapRecovery {
      * @throws StartRefused if an engine is running, a recovery cannot fix a problem, or there is no gap to accept
      */
     public RecoveryReport run() throws SQLException {
-        try (SlotLease lease = acquireLease()) {
+        try (SlotLease lease = SlotLease.acquire(connections, config.slot())) {
             List<Problem> problems = preflight.checkPrerequisites(source.readState());
             if (!problems.isEmpty()) {
                 throw new StartRefused(problems.stream().map(Problem::text).toList());
@@ -359,26 +352,5 @@ public final class GapRecovery {
         source.markStarted();
         lease.verifyHeld();
         source.storeRefusal("A recovery was interrupted. Run it again: tailrace engine recover --from-table");
-    }
-
-    private SlotLease acquireLease() throws SQLException {
-        Deadline deadline = Deadline.after(LEASE_TIMEOUT);
-        try (SlotLease.Candidate candidate = new SlotLease.Candidate(connections, config.slot())) {
-            while (true) {
-                Optional<SlotLease> lease = candidate.tryAcquire();
-                if (lease.isPresent()) {
-                    return lease.get();
-                }
-                if (deadline.isExpired()) {
-                    throw new StartRefused(
-                            "An engine runs for slot %s (%s). Stop all engines of this slot, including standbys, which would take over"
-                                    .formatted(
-                                            config.slot(),
-                                            SlotLease.describeHolder(connections, config.slot())
-                                                    .orElse("its lease is held")));
-                }
-                LockSupport.parkNanos(LEASE_POLL_INTERVAL.toNanos());
-            }
-        }
     }
 }

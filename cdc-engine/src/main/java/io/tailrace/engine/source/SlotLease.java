@@ -1,6 +1,8 @@
 package io.tailrace.engine.source;
 
 import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.record.Sha256;
 import io.tailrace.postgres.Sql;
 import java.nio.ByteBuffer;
@@ -11,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +37,11 @@ public final class SlotLease implements AutoCloseable {
 
     /** Several pings fit into the timeout, so one slow response does not lose the lease. */
     static final Duration PING_INTERVAL = Duration.ofSeconds(1);
+
+    /** A refused engine in a restart loop holds the lease briefly on each attempt. */
+    private static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration ACQUIRE_INTERVAL = Duration.ofMillis(200);
 
     private static final Logger LOG = LoggerFactory.getLogger(SlotLease.class);
 
@@ -114,6 +122,34 @@ public final class SlotLease implements AutoCloseable {
             connections.exemptFromAbort(session);
             return Optional.of(new SlotLease(session, slot));
         }
+    }
+
+    /**
+     * Acquires the lease for an operator's verb.
+     *
+     * @throws StartRefused if an engine keeps it
+     */
+    public static SlotLease acquire(SourceConnections connections, String slot) throws SQLException {
+        Deadline deadline = Deadline.after(ACQUIRE_TIMEOUT);
+        try (Candidate candidate = new Candidate(connections, slot)) {
+            while (true) {
+                Optional<SlotLease> lease = candidate.tryAcquire();
+                if (lease.isPresent()) {
+                    return lease.get();
+                }
+                if (deadline.isExpired()) {
+                    throw new StartRefused(
+                            heldMessage(slot, describeHolder(connections, slot).orElse("its lease is held")));
+                }
+                LockSupport.parkNanos(ACQUIRE_INTERVAL.toNanos());
+            }
+        }
+    }
+
+    /** Tells an operator that a verb needs the lease. */
+    public static String heldMessage(String slot, String holder) {
+        return "An engine runs for slot %s (%s). Stop all engines of this slot, including standbys, which would take over"
+                .formatted(slot, holder);
     }
 
     /** Describes the session that holds a slot's lease; empty if there is none or this role may not see it. */

@@ -64,7 +64,7 @@ class BatchPublisherTest {
             assertThat(fixture.transactions).containsExactly(3 * LARGE_BATCH);
             assertThat(stack.reader().read(fixture.topic)).hasSize(3 * LARGE_BATCH);
             assertThat(fixture.positions.readLast(new EngineTopics.TopicIds("", "", "")))
-                    .map(PositionTopic.StoredPosition::position)
+                    .map(StoredPosition::position)
                     .contains(fixture.cursor.position().withDefaultTimes(0));
         }
     }

@@ -75,6 +75,11 @@ public record Namespace(String value) {
         return value + ".replay." + channel;
     }
 
+    /** Returns the {@code transactional.id} of the verbs that move records to other partitions or another cluster. */
+    public String moverTransactionalId() {
+        return value + ".mover";
+    }
+
     private String identifier(String source) {
         String raw = "tailrace_" + value + "_" + source;
         String sanitized = raw.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_]", "_");

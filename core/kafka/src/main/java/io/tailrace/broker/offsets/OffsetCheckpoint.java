@@ -145,15 +145,29 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         if (!isSafe) {
             return;
         }
-        Map<TopicPartition, OffsetAndMetadata> ends = new HashMap<>();
-        AdminCalls.listOffsets(admin, offsets.keySet(), OffsetSpec.latest())
-                .forEach((partition, end) -> ends.put(partition, new OffsetAndMetadata(end)));
-        new OperationsTopic(config).write(keyPrefix(), Map.of(REREAD_KEY, format(admin, ends)));
-        AdminCalls.await(admin.alterConsumerGroupOffsets(group, offsets).all());
+        commitForReread(admin, offsets);
         LOG.info(
                 "A consumer group's offsets expired or were deleted; it continues"
                         + " from their last backup and may read records again: group={}",
                 group);
+    }
+
+    /**
+     * Moves the offsets of a group without members to copies of its records, and saves all its offsets. A restore of
+     * the earlier ones would lead back to the originals.
+     */
+    public void moveTo(Admin admin, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        commitForReread(admin, offsets);
+        save(admin, false, readStored());
+    }
+
+    /** Keeps the ends of other partitions, because an earlier reread may not be over. */
+    private void commitForReread(Admin admin, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        Map<TopicPartition, OffsetAndMetadata> ends = parse(admin, readStored().get(REREAD_KEY));
+        AdminCalls.listOffsets(admin, offsets.keySet(), OffsetSpec.latest())
+                .forEach((partition, end) -> ends.put(partition, new OffsetAndMetadata(end)));
+        new OperationsTopic(config).write(keyPrefix(), Map.of(REREAD_KEY, format(admin, ends)));
+        AdminCalls.await(admin.alterConsumerGroupOffsets(group, offsets).all());
     }
 
     /**

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -45,6 +46,19 @@ public record TopicGeneration(int number, String topicId) {
         Map<String, TopicGeneration> generations = new HashMap<>();
         operations.read(PREFIX).forEach((topic, text) -> generations.put(topic, parse(text)));
         return generations;
+    }
+
+    /**
+     * Stores this generation for a topic whose records a verb has moved, so that the change counts as no loss.
+     *
+     * @param predecessorId of the topic that it replaces on the same cluster
+     */
+    public void store(String topic, Optional<String> predecessorId, OperationsTopic operations) {
+        operations.write(
+                PREFIX,
+                Map.of(
+                        topic,
+                        number + " " + topicId + predecessorId.map(" "::concat).orElse("")));
     }
 
     private static TopicGeneration parse(String text) {

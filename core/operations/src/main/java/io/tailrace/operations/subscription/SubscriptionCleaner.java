@@ -24,10 +24,10 @@ import io.tailrace.operations.deadletter.DeadLetterReader;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.postgres.Sql;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -220,13 +220,18 @@ public final class SubscriptionCleaner {
                 .put(HeaderName.SUBSCRIPTION, name)
                 .build();
         String topic = topics.retry(Topics.EVENTS);
-        Map<Integer, ProducerRecord<byte[], byte[]>> requests = new HashMap<>();
-        for (int n = 0; requests.size() < partitions; n++) {
-            byte[] key = Bytes.utf8("forget-" + n).array();
-            requests.putIfAbsent(
-                    KeyPartitions.partitionFor(key, partitions),
-                    new ProducerRecord<>(topic, null, key, null, KafkaHeaders.toKafka(headers)));
-        }
-        return List.copyOf(requests.values());
+        return IntStream.range(0, partitions)
+                .mapToObj(partition -> new ProducerRecord<byte[], byte[]>(
+                        topic, null, requestKey(partition, partitions), null, KafkaHeaders.toKafka(headers)))
+                .toList();
+    }
+
+    /** Returns a key for a request that hashes to the given partition. */
+    public static byte[] requestKey(int partition, int partitions) {
+        return IntStream.iterate(0, n -> n + 1)
+                .mapToObj(n -> Bytes.utf8("forget-" + n).array())
+                .filter(key -> KeyPartitions.partitionFor(key, partitions) == partition)
+                .findFirst()
+                .orElseThrow();
     }
 }

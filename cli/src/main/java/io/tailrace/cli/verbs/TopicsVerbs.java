@@ -1,0 +1,10 @@
+package io.tailrace.cli.verbs;
+
+import picocli.CommandLine.Command;
+
+/** The {@code topics} verbs, which change where a stopped installation keeps its records. */
+@Command(
+        name = "topics",
+        description = "Change the partition count or the cluster of Tailrace's topics.",
+        subcommands = {})
+public final class TopicsVerbs extends Verb.Group {}
