@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
             NoisyBenchmark.class,
             AnswersBenchmark.class,
             IdleBenchmark.class,
+            FootprintBenchmark.class,
             ReadyBenchmark.class,
             GrowthBenchmark.class,
             ConsoleBenchmark.class,

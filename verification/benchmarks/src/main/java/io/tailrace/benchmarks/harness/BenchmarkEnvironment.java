@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -40,6 +41,11 @@ public final class BenchmarkEnvironment implements AutoCloseable {
 
     /** Starts one broker or three, and returns their addresses. The first is also the only controller. */
     String startBrokers(int count) {
+        return startBrokers(count, builder -> {});
+    }
+
+    /** @param addition adds settings to each broker in turn */
+    String startBrokers(int count, Consumer<EmbeddedBroker.Builder> addition) {
         List<EmbeddedBroker> brokers = new ArrayList<>();
         for (int node = 1; node <= count; node++) {
             EmbeddedBroker.Builder builder = EmbeddedBroker.builder().withKafkaDefaults();
@@ -61,6 +67,7 @@ public final class BenchmarkEnvironment implements AutoCloseable {
             if (node > 1) {
                 builder.joining(brokers.get(0), node);
             }
+            addition.accept(builder);
             options.broker().forEach(builder::setting);
             brokers.add(closeLater(builder.start()));
         }

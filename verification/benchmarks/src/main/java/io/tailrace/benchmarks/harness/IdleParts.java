@@ -74,7 +74,7 @@ public final class IdleParts implements AutoCloseable {
         parts.values().forEach(LaunchedVerb::close);
     }
 
-    private static boolean isReady(int port) throws IOException {
+    static boolean isReady(int port) throws IOException {
         URI address = URI.create("http://127.0.0.1:" + port + "/health/ready");
         HttpURLConnection request = (HttpURLConnection) address.toURL().openConnection(Proxy.NO_PROXY);
         request.setReadTimeout(10_000);
