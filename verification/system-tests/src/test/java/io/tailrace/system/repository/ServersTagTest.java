@@ -32,6 +32,7 @@ class ServersTagTest {
             "BrokerCluster",
             "BrokerJvm",
             "BrokerProcess",
+            "LimitedBroker",
             "ChildJvm",
             "JavaProcess",
             "RegistryServer",
