@@ -4,7 +4,9 @@ import static io.tailrace.engine.EngineFixture.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.broker.topic.Horizon;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.recovery.RecoveryReport;
 import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.engine.recovery.RecoveryRequest.RecoveryMode;
@@ -16,6 +18,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -294,6 +297,47 @@ class RecoveryTest {
     }
 
     @Test
+    @Tag("long")
+    void laterRecoveryLeavesOlderRowsToTheEarlierTopic(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        String rawEvents = stack.namespace() + ".raw.events";
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.before')");
+            stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
+        }
+        try (Admin admin = stack.admin()) {
+            admin.deleteTopics(List.of(rawEvents)).all().get();
+        }
+        Instant since = Instant.now();
+        stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.since')");
+        assertThat(recover(stack, since(since)).publishedEvents()).isEqualTo(1);
+
+        stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.gap')");
+        assertThat(recover(stack, request(RecoveryMode.FROM_TABLE, false)).notes())
+                .anyMatch(note -> note.contains("took over from another at " + since));
+        assertThat(stack.reader().read(rawEvents))
+                .extracting(record -> EngineFixture.header(record, "ce_type"))
+                .containsExactlyInAnyOrder("a.since", "a.gap");
+
+        assertThat(recover(stack, since(Instant.EPOCH)).publishedEvents()).isEqualTo(1);
+        assertThat(Horizon.read(config(stack))).map(Horizon::time).contains(Instant.EPOCH);
+    }
+
+    /** A move leaves such a horizon. A transaction that wrote before it may have committed after the position. */
+    @Test
+    @Tag("long")
+    void refusesToChooseTimeUntilEngineHasPassedHorizon(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        new EngineFixture(stack).started().close();
+        String rawEvents = new EngineTopics(config(stack)).ids().rawEvents();
+        new Horizon(rawEvents, Instant.now().plusSeconds(60)).store(config(stack));
+
+        assertThatThrownBy(() -> recover(stack, request(RecoveryMode.FROM_TABLE, true)))
+                .isInstanceOf(StartRefused.class)
+                .hasMessageContaining("Start an engine", "--since INSTANT");
+    }
+
+    @Test
     void acceptGapWritesAuditRecordAndPublishesNothing(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
@@ -340,6 +384,10 @@ class RecoveryTest {
 
     private static RecoveryRequest request(RecoveryMode mode, boolean dryRun) {
         return new RecoveryRequest(mode, dryRun, Optional.empty(), "ann", "INC-1");
+    }
+
+    private static RecoveryRequest since(Instant time) {
+        return new RecoveryRequest(RecoveryMode.FROM_TABLE, false, Optional.of(time), "ann", "INC-1");
     }
 
     private static RecoveryReport recover(Stack stack, RecoveryRequest request) throws SQLException {

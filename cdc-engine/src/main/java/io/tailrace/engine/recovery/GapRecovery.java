@@ -44,7 +44,8 @@ import org.slf4j.LoggerFactory;
  * step                              state after a kill               next recovery
  * 1 acquire the lease               unchanged                        starts over
  * 2 fence the producer              previous holder cannot write     starts over
- * 3 scan the raw topics             unchanged                        starts over
+ * 3 scan the raw topics,            unchanged                        starts over, from the horizon
+ *   store a horizon
  * 4 mark the source as started,     engine is refused                starts over
  *   store a refusal
  * 5 advance or replace the slot     slot is missing or ahead of the  moves it again; newer rows are in
@@ -64,17 +65,8 @@ public final class GapRecovery {
 
     private static final Logger LOG = LoggerFactory.getLogger(GapRecovery.class);
 
-    /** For gaps that were noticed late, and for positions of release 0.1.0, which do not record open transactions. */
-    private static final Duration LOOKBACK_MARGIN = Duration.ofDays(1);
-
     /** SQL states: the publication is newer than a change (before PostgreSQL 18), the slot is invalid, WAL is missing. */
     private static final List<String> UNREADABLE_SLOT = List.of("42704", "55000", "58P01");
-
-    private static final String BEYOND_RETENTION =
-            "The last position dates from %s, transactions may have been open since %s, and %s keeps records for %d "
-                    + "days. A row of that period without a record may or may not have been published. Choose a limit with "
-                    + "--since INSTANT: the position's time avoids duplicates; one day before the second time also includes the"
-                    + " rows of open transactions";
 
     private final TailraceConfig config;
     private final RecoveryRequest request;
@@ -216,8 +208,9 @@ public final class GapRecovery {
             return resumeAfterPublishedRows(assessment);
         }
         // Without a position, the epoch must be read from the raw topics.
-        if (assessment.lastPosition().isEmpty()) {
+        if (assessment.lastPosition().isEmpty() || assessment.topicsMayBeRecreated()) {
             scanner.scan(assessment.resourceIds());
+            new ComparisonStart(config, assessment, scanner, warnings::add).remember(clock.instant());
         }
         try (RecreatedSlot slot = moveSlot(assessment, lease, unread.isPresent())) {
             return buildResult(assessment, scanner, slot.startLsn(), null);
@@ -272,29 +265,13 @@ public final class GapRecovery {
                 comparison.countCommands());
     }
 
-    /** The time from which rows are compared with records. Earlier records may have expired. */
+    /** The time from which rows are compared with records; empty for all rows. */
     private Optional<Instant> comparisonStart(PreflightResult assessment, RawTopicScanner scanner) {
-        if (request.since().isPresent()) {
-            return request.since();
+        ComparisonStart start = new ComparisonStart(config, assessment, scanner, warnings::add);
+        if (!request.dryRun()) {
+            request.since().ifPresent(start::remember);
         }
-        Optional<Instant> complete = scanner.completeSince(clock.instant());
-        if (complete.isEmpty() || assessment.lastPosition().isEmpty()) {
-            return complete;
-        }
-        // One quiet partition makes the whole topic look incomplete. Rows that committed after the position are
-        // compared anyway.
-        WalPosition.ReadHistory history = assessment.lastPosition().get().history();
-        Instant openSince = Instant.ofEpochMilli(Math.min(history.openSinceMs(), history.readUpToMs()));
-        Instant unread = openSince.minus(LOOKBACK_MARGIN);
-        Duration retention = config.topics().rawRetention();
-        if (unread.isBefore(clock.instant().minus(retention))) {
-            throw new StartRefused(BEYOND_RETENTION.formatted(
-                    Instant.ofEpochMilli(history.readUpToMs()),
-                    openSince,
-                    config.topicNames().rawEvents(),
-                    retention.toDays()));
-        }
-        return unread.isBefore(complete.get()) ? Optional.of(unread) : complete;
+        return request.since().or(() -> start.choose(clock.instant()));
     }
 
     /** Applications may call {@code emit} whatever {@code outbox.mode} says. Empty if the slot cannot be read. */

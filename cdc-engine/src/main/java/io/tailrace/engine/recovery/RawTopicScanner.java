@@ -46,6 +46,8 @@ final class RawTopicScanner {
     private final Map<RecordKind, Long> counts = new EnumMap<>(RecordKind.class);
     private long recordsRead;
     private int highestEpoch = WalPosition.FIRST_EPOCH;
+    private int lowestEventEpoch = Integer.MAX_VALUE;
+    private long firstEventMs = Long.MAX_VALUE;
 
     /** @param comparison receives every record; null if only the epoch is needed */
     RawTopicScanner(TailraceConfig config, @Nullable TableTopicComparison comparison, Consumer<String> progress) {
@@ -78,6 +80,18 @@ final class RawTopicScanner {
 
     int highestEpoch() {
         return highestEpoch;
+    }
+
+    /** Empty if the source has no event in the raw topic. */
+    Optional<Integer> lowestEventEpoch() {
+        return Optional.of(lowestEventEpoch).filter(any -> count(RecordKind.EVENT) > 0);
+    }
+
+    /** When the source's oldest retained event was published. */
+    Optional<Instant> firstEventTime() {
+        return Optional.of(firstEventMs)
+                .filter(any -> count(RecordKind.EVENT) > 0)
+                .map(Instant::ofEpochMilli);
     }
 
     /**
@@ -134,6 +148,10 @@ final class RawTopicScanner {
                             .orElse(record.timestamp()),
                     headers.longValue(HeaderName.NOT_BEFORE).orElse(0));
             counts.merge(published.kind(), 1L, Long::sum);
+            if (published.kind() == RecordKind.EVENT) {
+                lowestEventEpoch = Math.min(lowestEventEpoch, epoch);
+                firstEventMs = Math.min(firstEventMs, record.timestamp());
+            }
             if (comparison != null) {
                 comparison.add(published);
             }

@@ -118,8 +118,12 @@ record RecoveryResult(
             if (comparison.events().older() > 0) {
                 notes.add(
                         ("skipped: %s without a record, older than the raw topic's retained records. Such events were probably "
-                                        + "published and have expired. To publish them, set an earlier time with --since")
-                                .formatted(Plural.of(comparison.events().older(), "event")));
+                                        + "published and have expired%s. To publish them, set an earlier time with --since")
+                                .formatted(
+                                        Plural.of(comparison.events().older(), "event"),
+                                        preflight.topicsMayBeRecreated()
+                                                ? ". Any that were dead or waiting in lost topics are not restored"
+                                                : ""));
             }
             if (comparison.commands().inProgress() > 0) {
                 notes.add(

@@ -9,6 +9,8 @@ public enum OperationsKey {
     BEGUN("begun/"),
     /** The event patterns with which a subscription's executors read. The group follows the prefix. */
     PATTERNS("patterns/"),
+    /** The time before which a source's rows went to an earlier raw topic. The source follows the prefix. */
+    HORIZON("horizon/"),
     /** A dead letter was discarded or has expired. The channel follows the prefix. */
     CLEARED("cleared/");
 

@@ -4,6 +4,9 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.Fact.Kind;
 import io.tailrace.operations.verify.Finding.Fault;
 import io.tailrace.operations.verify.VerifyReport.Gap;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -31,6 +34,9 @@ final class EventJudge {
     private static final String NAME_FORMER =
             ". Name the route's former topics with --also-topic, or its present one if it has not changed";
 
+    /** The remedy of an uncaptured row begins up to this much before the row, and must not reach beyond the horizon. */
+    private static final Duration HORIZON_MARGIN = Duration.ofSeconds(2);
+
     private final Look look;
     private final TopicEvidence topics;
     private final Destinations destinations;
@@ -39,7 +45,17 @@ final class EventJudge {
     /** Present if the engine has not passed the rows. */
     private final Optional<Gap> engineGap;
 
-    EventJudge(Look look, TopicEvidence topics, Destinations destinations, String rawTopic, Optional<Gap> engineGap) {
+    private final Optional<Instant> horizon;
+
+    /** @param horizon see {@link io.tailrace.broker.topic.Horizon} */
+    EventJudge(
+            Look look,
+            TopicEvidence topics,
+            Destinations destinations,
+            String rawTopic,
+            Optional<Gap> engineGap,
+            Optional<Instant> horizon) {
+        this.horizon = horizon.map(time -> time.plus(HORIZON_MARGIN));
         this.look = look;
         this.topics = topics;
         this.destinations = destinations;
@@ -54,8 +70,8 @@ final class EventJudge {
         List<Fact> windowRows = group(rows.stream().filter(row -> look.contains(row.time())), Fact::digest).stream()
                 .map(same -> same.get(0))
                 .toList();
-        List<List<Fact>> events =
-                group(facts.stream().filter(fact -> fact.identity() != Fact.ANY || fact.isRaw()), Fact::identity);
+        List<List<Fact>> events = joinMirrored(group(
+                facts.stream().filter(fact -> fact.identity() != Fact.ANY || fact.isRaw()), Fact::identity));
         List<List<Fact>> subjects = events.stream()
                 .filter(event -> !windowRows.isEmpty() || event.stream().anyMatch(this::isPassageInWindow))
                 .toList();
@@ -79,6 +95,39 @@ final class EventJudge {
         }
         windowRows.stream().skip(events.size()).forEach(row -> outcomes.add(judgeUncaptured(row, facts)));
         return outcomes;
+    }
+
+    /**
+     * A mirror gives a raw record another offset, while all that the router has made of it still names the original one.
+     * So a raw record without a trace belongs to a trace of the same commit that has no raw record.
+     */
+    private static List<List<Fact>> joinMirrored(List<List<Fact>> events) {
+        List<List<Fact>> joined = new ArrayList<>(events);
+        for (List<Fact> event : events) {
+            Fact raw = event.get(0);
+            if (events.size() > 1
+                    && raw.isRaw()
+                    && event.stream()
+                            .allMatch(fact -> fact.topic().equals(raw.topic()) && fact.kind() != Kind.UNREAD)) {
+                joined.stream()
+                        .filter(trace -> trace.stream().noneMatch(Fact::isRaw)
+                                && trace.stream().anyMatch(raw::isOfSameCommit))
+                        .findFirst()
+                        .ifPresent(trace -> {
+                            joined.remove(trace);
+                            // The trace comes first, because its identity is that of the dead letters.
+                            joined.set(
+                                    joined.indexOf(event),
+                                    Stream.concat(trace.stream(), event.stream())
+                                            .toList());
+                        });
+            }
+        }
+        return joined;
+    }
+
+    private boolean isBeforeHorizon(Fact row) {
+        return horizon.filter(time -> row.time() < time.toEpochMilli()).isPresent();
     }
 
     private boolean isPassageInWindow(Fact fact) {
@@ -152,7 +201,7 @@ final class EventJudge {
         }
         Optional<Fact> raw = event.stream().filter(Fact::isRaw).findFirst();
         if (!audits.isEmpty()) {
-            return judgeAudited(audits.get(audits.size() - 1), reached, raw.isPresent(), all);
+            return judgeAudited(audits.get(audits.size() - 1), reached, raw, all);
         }
         return raw.map(this::judgeUnrouted)
                 .orElseGet(() -> judgeUncaptured(Fact.first(all, Kind.ROW).orElse(event.get(0)), all));
@@ -167,7 +216,7 @@ final class EventJudge {
     }
 
     /** The router has sent the event, and a destination lacks it. */
-    private Outcome judgeAudited(Fact audit, Set<String> reached, boolean hasRaw, List<Fact> all) {
+    private Outcome judgeAudited(Fact audit, Set<String> reached, Optional<Fact> raw, List<Fact> all) {
         List<String> lacking =
                 named(audit).stream().filter(topic -> !reached.contains(topic)).toList();
         Optional<Gap> gap = topics.blindSpot(CHANNEL).or(() -> firstGap(lacking, audit.time()));
@@ -178,9 +227,9 @@ final class EventJudge {
         Optional<Fact> row = Fact.first(all, Kind.ROW);
         // If its raw record is gone too, only the outbox can give the event back.
         return Outcome.wrong(
-                !hasRaw && row.isPresent() && row.get().time() >= look.since()
+                raw.isEmpty() && row.isPresent() && row.get().time() >= look.since() && !isBeforeHorizon(row.get())
                         ? Finding.of(CHANNEL, row.get(), Fault.NOT_CAPTURED, evidence + " or " + rawTopic, 0)
-                        : Finding.of(CHANNEL, audit, Fault.NOT_DELIVERED, evidence, 0),
+                        : Finding.of(CHANNEL, raw.orElse(audit), Fault.NOT_DELIVERED, evidence, 0),
                 0);
     }
 
@@ -225,6 +274,13 @@ final class EventJudge {
     private Outcome judgeUncaptured(Fact row, List<Fact> all) {
         if (isCleared(all, Fact.ANY, row.time())) {
             return Outcome.of(CHANNEL, Verdict.DISCARDED);
+        }
+        if (isBeforeHorizon(row)) {
+            return Outcome.noted(
+                    CHANNEL,
+                    null,
+                    "inserted before %s, when %s took over from an earlier topic, and so not counted"
+                            .formatted(horizon.orElseThrow().truncatedTo(ChronoUnit.SECONDS), rawTopic));
         }
         if (engineGap.isPresent()) {
             return Outcome.beforeEngine(CHANNEL, engineGap.get(), row.time());

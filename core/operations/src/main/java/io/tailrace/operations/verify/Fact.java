@@ -99,6 +99,12 @@ record Fact(
         return kind == Kind.COPY || kind == Kind.RESENT_COPY;
     }
 
+    /** The end of a dead letter may state neither name nor key. */
+    boolean isOfSameCommit(Fact other) {
+        return committed == other.committed
+                && (other.name.isEmpty() || (name.equals(other.name) && key.equals(other.key)));
+    }
+
     Fact at(String otherTopic, int otherPartition, long otherOffset) {
         return new Fact(
                 id,

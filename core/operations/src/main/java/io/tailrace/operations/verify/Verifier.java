@@ -1,6 +1,7 @@
 package io.tailrace.operations.verify;
 
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.Horizon;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.InboundConfig;
@@ -33,6 +34,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
 
 /**
@@ -271,7 +273,7 @@ public final class Verifier {
         // A topic that cannot be read may hide a double, or rows that nothing else names.
         config.channels().forEach(channel -> topics.blindSpot(channel).ifPresent(tally::add));
         EventJudge events =
-                new EventJudge(look, topics, destinations, config.topicNames().rawEvents(), engineGap);
+                new EventJudge(look, topics, destinations, config.topicNames().rawEvents(), engineGap, horizon());
         HandlerJudge handlers = new HandlerJudge(
                 look,
                 topics,
@@ -292,6 +294,15 @@ public final class Verifier {
             });
             return topics;
         });
+    }
+
+    private Optional<Instant> horizon() {
+        try {
+            return Horizon.read(config).map(Horizon::time);
+        } catch (AuthorizationException e) {
+            // Reading the topics has reported that, and no row is found missing meanwhile.
+            return Optional.empty();
+        }
     }
 
     /** The last look decides on an alarm. It makes no pauses, so that it is prompt and sees the topics as they are now. */

@@ -68,6 +68,52 @@ class VerifyLossesTest {
         }
     }
 
+    /** A mirror keeps the records and their headers, but not the offsets that the headers name. */
+    @Test
+    @Tag("long")
+    void pairsMirroredRawRecordsWithTheirCopies(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            String raw = pipeline.parts.topics().rawEvents();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            List<UUID> ids = pipeline.app.insertEvents(SOLD, "order-1", 1, 2);
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L));
+            pipeline.parts.stop(PipelineStage.ROUTER);
+
+            List<ConsumerRecord<byte[], byte[]>> captured = pipeline.awaitRecords(raw, 2);
+            pipeline.deleteRecords(raw);
+            pipeline.copy(captured, raw, true);
+            pipeline.skip(pipeline.parts.config().namespace().routerApplicationId(), raw);
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L));
+
+            pipeline.deleteRecords(pipeline.sales);
+            pipeline.expectWrong("missing events", ids);
+            pipeline.parts.start(PipelineStage.ROUTER);
+            pipeline.parts.run("verify --since 1h --resend");
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L));
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void leavesRowsBeforeRecoveryIntoNewTopicsToTheOldOnes(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            String raw = pipeline.parts.topics().rawEvents();
+            pipeline.parts.start(PipelineStage.ENGINE);
+            pipeline.app.insertEvents(SOLD, "order-1", 1, 2);
+            pipeline.awaitRecords(raw, 2);
+            pipeline.parts.stop(PipelineStage.ENGINE);
+            AdminCalls.await(pipeline.admin.deleteTopics(List.of(raw)).all());
+
+            Instant since = Instant.now();
+            pipeline.app.insertEvent(SOLD, "order-1", 3);
+            pipeline.parts.run("engine recover --from-table --since " + since);
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+
+            assertThat(pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 1L)).notes())
+                    .anyMatch(note -> note.startsWith("2 rows of events: inserted before"));
+        }
+    }
+
     @Test
     @Tag("long")
     void namesDifferentEventsUnderOneIdButNoTrueRepeat(Stack stack) throws SQLException {

@@ -1,0 +1,136 @@
+package io.tailrace.engine.recovery;
+
+import io.tailrace.broker.topic.Horizon;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.engine.position.WalPosition;
+import io.tailrace.engine.preflight.PreflightResult;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+
+/**
+ * Chooses the time from which a recovery compares outbox rows with raw records. An older row may have been published
+ * although it has no record: the record has expired, or it went to an earlier topic, which a {@link Horizon} tells.
+ * Single use.
+ */
+final class ComparisonStart {
+
+    /** For gaps that were noticed late, and for positions of release 0.1.0, which do not record open transactions. */
+    private static final Duration LOOKBACK_MARGIN = Duration.ofDays(1);
+
+    private static final String BEYOND_RETENTION =
+            "The last position dates from %s, transactions may have been open since %s, and %s keeps records for %d "
+                    + "days. A row of that period without a record may or may not have been published. Choose a limit with "
+                    + "--since INSTANT: the position's time avoids duplicates; one day before the second time also includes the"
+                    + " rows of open transactions";
+
+    private static final String BEFORE_HORIZON =
+            "Topic %s took over at %s, and no engine has yet read all transactions that were open since %s. A row of that"
+                    + " period may or may not have been published before. Start an engine, and let it catch up first. If"
+                    + " none can start, choose a limit with --since INSTANT: the first time avoids duplicates; the second"
+                    + " also includes the rows of open transactions";
+
+    private final TailraceConfig config;
+    private final PreflightResult assessment;
+    private final RawTopicScanner scanner;
+    private final Optional<Horizon> horizon;
+
+    /** @param scanner has scanned the raw topics */
+    ComparisonStart(
+            TailraceConfig config, PreflightResult assessment, RawTopicScanner scanner, Consumer<String> warnings) {
+        this.config = config;
+        this.assessment = assessment;
+        this.scanner = scanner;
+        this.horizon = readHorizon(config, warnings);
+        horizon.ifPresent(each -> warnings.accept(
+                "the raw topic took over from another at %s. A --since before that time sends delivered events a second time"
+                        .formatted(each.time())));
+    }
+
+    private static Optional<Horizon> readHorizon(TailraceConfig config, Consumer<String> warnings) {
+        try {
+            return Horizon.read(config);
+        } catch (TopicAuthorizationException e) {
+            warnings.accept("topic %s may not be read, so it is unknown whether an earlier raw topic had the older rows"
+                    .formatted(config.topicNames().operations()));
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Returns the time for a recovery without {@code --since}; empty if all rows are compared.
+     *
+     * @throws StartRefused if every time could lose or double a row
+     */
+    Optional<Instant> choose(Instant now) {
+        horizon.ifPresent(this::requirePassed);
+        return Stream.concat(retainedSince(now).stream(), horizon.map(Horizon::time).stream())
+                .max(Comparator.naturalOrder());
+    }
+
+    /** A horizon divides rows by their insert, and the position of a move has divided them by their commit. */
+    private void requirePassed(Horizon limit) {
+        assessment
+                .lastPosition()
+                .filter(last -> last.resourceIds().rawEvents().equals(limit.rawEvents()))
+                .map(ComparisonStart::openSince)
+                .filter(open -> open.isBefore(limit.time()))
+                .ifPresent(open -> {
+                    throw new StartRefused(
+                            BEFORE_HORIZON.formatted(config.topicNames().rawEvents(), limit.time(), open));
+                });
+    }
+
+    private Optional<Instant> retainedSince(Instant now) {
+        Optional<Instant> complete = scanner.completeSince(now);
+        if (complete.isEmpty() || assessment.lastPosition().isEmpty()) {
+            return complete;
+        }
+        // One quiet partition makes the whole topic look incomplete. Rows that committed after the position are
+        // compared anyway.
+        WalPosition last = assessment.lastPosition().get();
+        Instant unread = openSince(last).minus(LOOKBACK_MARGIN);
+        Duration retention = config.topics().rawRetention();
+        if (unread.isBefore(now.minus(retention))) {
+            throw new StartRefused(BEYOND_RETENTION.formatted(
+                    Instant.ofEpochMilli(last.history().readUpToMs()),
+                    openSince(last),
+                    config.topicNames().rawEvents(),
+                    retention.toDays()));
+        }
+        return unread.isBefore(complete.get()) ? Optional.of(unread) : complete;
+    }
+
+    private static Instant openSince(WalPosition position) {
+        return Instant.ofEpochMilli(
+                Math.min(position.history().openSinceMs(), position.history().readUpToMs()));
+    }
+
+    /**
+     * Remembers that the operator leaves earlier rows to an earlier topic, if there was one. Call it before anything is
+     * published, so that it also holds for whoever repeats an interrupted recovery.
+     */
+    void remember(Instant since) {
+        // A row that is younger than this topic's first event, and has no record, was never published.
+        Instant time = scanner.firstEventTime().filter(since::isAfter).orElse(since);
+        if (horizon.map(stored -> time.isBefore(stored.time())).orElseGet(this::followsEarlierTopic)) {
+            new Horizon(assessment.resourceIds().rawEvents(), time).store(config);
+        }
+    }
+
+    /** Each new raw topic gets a higher epoch. */
+    private boolean followsEarlierTopic() {
+        return scanner.lowestEventEpoch()
+                .map(epoch -> epoch > WalPosition.FIRST_EPOCH)
+                .orElseGet(() -> assessment.topicsMayBeRecreated()
+                        || assessment
+                                .lastPosition()
+                                .filter(last -> last.epoch() > WalPosition.FIRST_EPOCH)
+                                .isPresent());
+    }
+}
