@@ -306,7 +306,7 @@ public final class OutboxRouter implements Part {
                 channels::wrongSettingsOf,
                 catalog::destination,
                 config.topics().autoCreate(),
-                config.kafka().bootstrapServers());
+                config.kafka());
         RouterGroupMembership membership = new RouterGroupMembership(admin, config);
         // Use a separate client: a topic creation quota throttles the whole connection.
         Admin creationAdmin = register(

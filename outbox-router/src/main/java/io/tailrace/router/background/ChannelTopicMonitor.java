@@ -1,12 +1,12 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.broker.offsets.TopicLosses.Loss;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.broker.topic.TopicView;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -106,25 +106,40 @@ public final class ChannelTopicMonitor {
      * @throws KafkaException if the cluster is unreachable
      */
     public BackgroundLoop start() {
-        check();
-        return BackgroundTasks.start("channel topics", CHECK_INTERVAL, CHECK_INTERVAL, () -> {
-            try {
-                check();
-            } catch (KafkaException e) {
-                // Keep the last known states. DestinationMonitor reports the outage.
-                LOG.debug("The topics of commands and subscriptions cannot be checked", e);
-            }
-        });
+        TopicView view = new TopicView(config.kafka(), CHECK_INTERVAL);
+        try {
+            check(view);
+        } catch (RuntimeException e) {
+            view.close();
+            throw e;
+        }
+        return BackgroundLoop.paced(
+                        "tailrace-channel-topics",
+                        CHECK_INTERVAL,
+                        () -> checkAgain(view),
+                        bug -> LOG.warn("Checking the topics of commands and subscriptions failed and is retried", bug))
+                .whenEnded(view::close)
+                .startAfter(view.untilNextLook());
     }
 
-    private void check() {
+    private Duration checkAgain(TopicView view) {
+        try {
+            check(view);
+        } catch (KafkaException e) {
+            // Keep the last known states. DestinationMonitor reports the outage.
+            LOG.debug("The topics of commands and subscriptions cannot be checked", e);
+        }
+        return view.untilNextLook();
+    }
+
+    private void check(TopicView view) {
         List<String> subscriptions = states.subscriptions();
         Map<String, TopicSpec> specs = new HashMap<>();
         specs.put(topics.deadLetters(Topics.EVENTS), catalog.deadLetters(Topics.EVENTS));
         RouterTopology.changelogs(config).forEach(spec -> specs.put(spec.name(), spec));
         catalog.restorableTopics(Topics.COMMANDS).forEach(spec -> specs.put(spec.name(), spec));
         subscriptions.forEach(name -> catalog.restorableTopics(name).forEach(spec -> specs.put(spec.name(), spec)));
-        Map<String, DestinationStatus> found = new HashMap<>(check.fetchStates(specs.keySet()));
+        Map<String, DestinationStatus> found = new HashMap<>(check.fetchStates(specs.keySet(), view));
         verifyNewTopics(specs, found);
         catalog.restorableTopics(Topics.COMMANDS).stream()
                 .filter(spec -> stateOf(spec.name(), found) == State.MISSING)

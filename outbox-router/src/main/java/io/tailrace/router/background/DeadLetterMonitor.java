@@ -1,10 +1,14 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.ScanResult;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.KafkaTimeouts;
+import io.tailrace.broker.read.ConsumerPositions;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.destination.ChannelStates;
@@ -13,16 +17,25 @@ import io.tailrace.router.metrics.DeadLetterMetrics;
 import io.tailrace.router.metrics.RouterMetrics;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Consumes the dead letter topics in the background to keep the dead letter metrics current.
@@ -32,6 +45,12 @@ import org.apache.kafka.common.errors.TimeoutException;
  */
 public final class DeadLetterMonitor implements AutoCloseable {
 
+    private static final Logger LOG = LoggerFactory.getLogger(DeadLetterMonitor.class);
+
+    /** A new record ends the wait at once, so a long one only saves requests. */
+    private static final Duration FETCH_WAIT = Duration.ofSeconds(5);
+
+    /** How soon a new or recreated topic is noticed. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** Limits memory use when the dead letters are large. */
@@ -42,7 +61,7 @@ public final class DeadLetterMonitor implements AutoCloseable {
     /** @param id changes when the topic is recreated */
     record FollowedTopic(String id, DeadLetterMetrics gauges) {}
 
-    private final TopicScanner scanner;
+    private final KafkaConfig kafka;
     private final Supplier<Map<String, FollowedTopic>> topics;
     private final Map<String, FollowedTopic> followed = new HashMap<>();
     private final Map<String, DeadLetterCounter> counters = new HashMap<>();
@@ -50,8 +69,14 @@ public final class DeadLetterMonitor implements AutoCloseable {
     /** The next offset to count in each partition of the followed topics. */
     private final Map<TopicPartition, Long> positions = new HashMap<>();
 
-    /** Whether the last scan was complete, and the same topics are still followed. */
-    private boolean isCaughtUp;
+    /** The ends that must be reached before the gauges are complete. */
+    private final Map<TopicPartition, Long> firstEnds = new HashMap<>();
+
+    /** Marking can scan all letters, so it does not follow each poll. */
+    private Deadline nextMark = Deadline.after(Duration.ZERO);
+
+    /** Assigned to all followed partitions; null until the next round opens one. */
+    private @Nullable KafkaConsumer<byte[], byte[]> consumer;
 
     private final BackgroundLoop task;
 
@@ -76,89 +101,118 @@ public final class DeadLetterMonitor implements AutoCloseable {
      * @param topics returns the topics that exist now, by name
      */
     DeadLetterMonitor(KafkaConfig kafka, Supplier<Map<String, FollowedTopic>> topics) {
-        this.scanner = new TopicScanner(
-                kafka,
-                Map.of(
-                        ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES,
-                        ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES,
-                        ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, Math.toIntExact(CALL_TIMEOUT.toMillis())));
+        this.kafka = kafka;
         this.topics = topics;
-        this.task = BackgroundTasks.start("dead letter metrics", Duration.ZERO, POLL_INTERVAL, this::pollToEnd);
+        this.task = BackgroundLoop.paced(
+                        "tailrace-dead-letter-metrics",
+                        POLL_INTERVAL,
+                        this::poll,
+                        e -> LOG.warn("Counting the dead letters failed and is retried{}", KafkaErrors.advice(e), e))
+                .whenEnded(this::disconnect)
+                .start();
     }
 
     @Override
     public void close() {
-        // Stop the task first, because the scanner is not thread-safe.
         task.close();
-        scanner.close();
     }
 
-    private void pollToEnd() {
+    /** Returns the pause before the next round. */
+    private Duration poll() {
         Map<String, FollowedTopic> current = topics.get();
         try {
-            if (!current.equals(followed)) {
-                follow(current);
+            if (consumer == null || !current.equals(followed)) {
+                consumer = follow(current);
             }
-            Map<TopicPartition, Long> ends = scanner.endOffsets(positions.keySet());
-            // An idle round must not scan, because the client logs each seek at level INFO.
-            if (forgetTruncated(ends) || (isCaughtUp && ends.equals(positions))) {
-                return;
+            if (positions.isEmpty()) {
+                return POLL_INTERVAL;
             }
-            isCaughtUp = false;
-            ScanResult result = scanner.scan(
-                    Map.copyOf(positions),
-                    ends,
-                    ScanLimit.idle(CALL_TIMEOUT),
-                    any -> !current.equals(topics.get()),
-                    this::count);
-            positions.putAll(ends);
-            positions.putAll(result.stoppedAt());
-            isCaughtUp = result.isComplete();
-            if (isCaughtUp) {
-                followed.values().forEach(topic -> topic.gauges().markCaughtUp());
-            }
-        } catch (TimeoutException ignored) {
-            // A topic was just deleted, or Kafka is down. The router reports both.
+            // Empty topics are complete before the first poll.
+            markIfCaughtUp();
+            consumer.poll(POLL_INTERVAL).forEach(this::count);
+            // They also advance past markers and aborted records.
+            positions.putAll(ConsumerPositions.known(consumer));
+            markIfCaughtUp();
+            return Duration.ZERO;
+        } catch (OffsetOutOfRangeException truncated) {
+            // Such a topic has lost records that were counted. The next round reads it anew.
+            truncated.partitions().stream()
+                    .map(TopicPartition::topic)
+                    .distinct()
+                    .forEach(this::forget);
+        } catch (TimeoutException | UnknownTopicOrPartitionException ignored) {
+            // A topic is not visible yet or was just deleted, or Kafka is down. The router reports both.
+        }
+        return POLL_INTERVAL;
+    }
+
+    private void markIfCaughtUp() {
+        firstEnds.entrySet().removeIf(end -> end.getValue() <= positions.getOrDefault(end.getKey(), 0L));
+        if (firstEnds.isEmpty() && nextMark.isExpired()) {
+            nextMark = Deadline.after(POLL_INTERVAL);
+            followed.values().forEach(topic -> topic.gauges().markCaughtUp());
         }
     }
 
-    /** Reads new and recreated topics from their beginning. One whose partitions are not visible yet is left out. */
-    private void follow(Map<String, FollowedTopic> current) {
+    /**
+     * Reads new and recreated topics from their beginning. Takes a new consumer, because
+     * each request of the old one would wait behind its pending fetch.
+     */
+    private KafkaConsumer<byte[], byte[]> follow(Map<String, FollowedTopic> current) {
+        disconnect();
         for (String topic : List.copyOf(followed.keySet())) {
             if (!Objects.equals(followed.get(topic), current.get(topic))) {
                 forget(topic);
             }
         }
-        current.forEach((name, topic) -> {
-            List<TopicPartition> added = followed.containsKey(name) ? List.of() : scanner.partitionsIfAny(name);
-            if (!added.isEmpty()) {
-                positions.putAll(scanner.beginningOffsets(added));
-                isCaughtUp = false;
-                followed.put(name, topic);
-                counters.put(name, new DeadLetterCounter(topic.gauges()));
-            }
-        });
+        Set<String> added = new HashSet<>(current.keySet());
+        added.removeAll(followed.keySet());
+        try (Admin admin = KafkaClients.admin(ClientSettings.withShortTimeouts(kafka, CALL_TIMEOUT))) {
+            List<TopicPartition> partitions = AdminCalls.listPartitions(admin, added);
+            Map<TopicPartition, Long> starts = AdminCalls.listOffsets(admin, partitions, OffsetSpec.earliest());
+            firstEnds.putAll(
+                    AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest(), IsolationLevel.READ_COMMITTED));
+            positions.putAll(starts);
+        }
+        added.forEach(name -> counters.put(
+                name,
+                new DeadLetterCounter(Objects.requireNonNull(current.get(name)).gauges())));
+        followed.putAll(current);
+        nextMark = Deadline.after(Duration.ZERO);
+        KafkaConsumer<byte[], byte[]> opened = KafkaClients.consumer(settings());
+        opened.assign(positions.keySet());
+        positions.forEach(opened::seek);
+        return opened;
     }
 
-    /** A topic that ends before a position has lost records that were counted. The next round reads it anew. */
-    private boolean forgetTruncated(Map<TopicPartition, Long> ends) {
-        Set<String> truncated = ends.entrySet().stream()
-                .filter(end -> end.getValue() < positions.getOrDefault(end.getKey(), 0L))
-                .map(end -> end.getKey().topic())
-                .collect(Collectors.toSet());
-        truncated.forEach(this::forget);
-        return !truncated.isEmpty();
+    private Map<String, Object> settings() {
+        Map<String, Object> settings = ClientSettings.consumer(kafka);
+        long requestMillis = KafkaTimeouts.writeRequestMillis(kafka);
+        settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) Math.min(FETCH_WAIT.toMillis(), requestMillis / 2));
+        settings.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1);
+        settings.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
+        settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES);
+        return settings;
+    }
+
+    @SuppressWarnings({"deprecation", "removal"}) // The replacement does not run on another thread.
+    private void disconnect() {
+        KafkaConsumer<byte[], byte[]> old = consumer;
+        consumer = null;
+        if (old != null) {
+            old.close(Duration.ZERO);
+        }
     }
 
     private void forget(String topic) {
         Objects.requireNonNull(followed.remove(topic)).gauges().clear();
-        isCaughtUp = false;
         counters.remove(topic);
+        firstEnds.keySet().removeIf(partition -> partition.topic().equals(topic));
         positions.keySet().removeIf(partition -> partition.topic().equals(topic));
     }
 
     private void count(ConsumerRecord<byte[], byte[]> record) {
-        // If the scan fails later, the next one must not count this record again.
+        // A new consumer must not count this record again.
         positions.put(TopicScanner.partitionOf(record), record.offset() + 1);
         Objects.requireNonNull(counters.get(record.topic())).add(record);
     }

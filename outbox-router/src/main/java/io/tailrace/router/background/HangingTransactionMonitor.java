@@ -4,6 +4,7 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.MarkerBugCheck;
 import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicSnapshot;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
@@ -84,16 +86,15 @@ public final class HangingTransactionMonitor {
     }
 
     private Map<TopicPartition, Long> openTransactions(Admin admin) {
-        Set<String> existing = AdminCalls.await(admin.listTopics().names());
-        List<String> topics = Stream.concat(
+        Set<String> topics = Stream.concat(
                         new TopicCatalog(config.topicNames(), config.topics())
                                 .routerTopics(config.subscriptionNames()).stream(),
                         RouterTopology.changelogs(config).stream())
                 .map(TopicSpec::name)
-                .filter(existing::contains)
-                .toList();
+                .collect(Collectors.toSet());
         Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
-        AdminCalls.await(admin.describeTopics(topics).allTopicNames())
+        TopicSnapshot.describeByNames(admin, topics)
+                .existing()
                 .forEach((topic, description) -> description
                         .partitions()
                         .forEach(each -> latest.put(new TopicPartition(topic, each.partition()), OffsetSpec.latest())));

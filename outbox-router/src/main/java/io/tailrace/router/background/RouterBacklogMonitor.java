@@ -1,6 +1,8 @@
 package io.tailrace.router.background;
 
+import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.BackgroundTasks;
+import io.tailrace.broker.client.ClientOnDemand;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.offsets.PartitionBacklog;
@@ -19,8 +21,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
@@ -28,7 +32,7 @@ import org.apache.kafka.common.TopicPartition;
  * Periodically measures the router's backlog in the raw topics, for the metrics of pending rows.
  *
  * <p>The backlog is the rows after the router's committed offsets. A short backlog is counted exactly. A long one is
- * extrapolated from its first records, which include the oldest row.
+ * extrapolated from its first records, which include the oldest row. An idle router keeps no consumer for that.
  */
 public final class RouterBacklogMonitor implements AutoCloseable {
 
@@ -45,7 +49,7 @@ public final class RouterBacklogMonitor implements AutoCloseable {
     private final String group;
     private final Set<String> topics;
     private final BacklogMetrics pending;
-    private final TopicScanner scanner;
+    private final ClientOnDemand<TopicScanner> scanner;
     private final BackgroundLoop task;
 
     /**
@@ -71,12 +75,14 @@ public final class RouterBacklogMonitor implements AutoCloseable {
         this.group = group;
         this.topics = Set.copyOf(topics);
         this.pending = pending;
-        this.scanner = new TopicScanner(
-                kafka,
-                Map.of(
-                        ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_SAMPLE_ROWS,
-                        ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES,
-                        ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES));
+        this.scanner = new ClientOnDemand<>(
+                () -> new TopicScanner(
+                        kafka,
+                        Map.of(
+                                ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_SAMPLE_ROWS,
+                                ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES,
+                                ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, FETCH_BYTES)),
+                TopicScanner::close);
         this.task = BackgroundTasks.start("backlog metrics", Duration.ZERO, interval, () -> {
             try {
                 measure();
@@ -95,9 +101,19 @@ public final class RouterBacklogMonitor implements AutoCloseable {
 
     private void measure() {
         GroupProgress progress = GroupProgress.read(admin, group).only(partition -> topics.contains(partition.topic()));
+        Map<TopicPartition, Long> finished = progress.finishedUpTo();
+        if (AdminCalls.listOffsets(admin, finished.keySet(), OffsetSpec.latest(), IsolationLevel.READ_COMMITTED)
+                .equals(finished)) {
+            pending.update(Map.of());
+        } else {
+            scanner.use(reader -> sample(progress, reader));
+        }
+    }
+
+    private void sample(GroupProgress progress, TopicScanner reader) {
         Map<TopicPartition, Map<String, Backlog>> samples = new HashMap<>();
         Map<TopicPartition, PartitionBacklog> measured = progress.backlog(
-                scanner,
+                reader,
                 ScanLimit.idle(READ_TIMEOUT),
                 MAX_SAMPLE_ROWS,
                 record -> count(

@@ -4,7 +4,9 @@ import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.broker.topic.TopicView;
 import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
@@ -66,14 +68,14 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
      * @param wrongSettings returns why an internal topic must not be used although it is writable
      * @param specFactory returns the spec of a destination
      * @param autoCreate whether to create missing destinations
-     * @param bootstrapServers used in the commands that error messages suggest
+     * @param kafka the cluster
      */
     public record MonitoredTopics(
             Collection<TopicSpec> internalTopics,
             Function<String, Optional<String>> wrongSettings,
             Function<String, TopicSpec> specFactory,
             boolean autoCreate,
-            String bootstrapServers) {}
+            KafkaConfig kafka) {}
 
     /** The cached state of a destination that is in use. */
     private static final class TrackedDestination {
@@ -86,6 +88,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         private volatile boolean isBeingCreated;
     }
 
+    private final TopicView view;
     private final TopicWritabilityCheck check;
     private final Map<String, TopicSpec> internalTopics;
     private final Function<String, Optional<String>> wrongSettings;
@@ -101,7 +104,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     private final Map<String, TrackedDestination> destinations = new ConcurrentHashMap<>();
     private volatile long evictionMillis = MIN_EVICTION_MILLIS;
     /** Woken for an early check. */
-    private final BackgroundLoop loop = BackgroundLoop.every(
+    private final BackgroundLoop loop = BackgroundLoop.paced(
             "tailrace-router-destinations",
             CHECK_INTERVAL,
             this::checkOrPause,
@@ -111,7 +114,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
      * Starts the monitor thread.
      *
      * @param admin closed by the caller, after this monitor
-     * @param coordinatorCheck checks that the group coordinator is reachable
+     * @param coordinatorCheck checks that the group coordinator is reachable; runs only while it answers no heartbeat
      */
     public DestinationMonitor(
             Admin admin,
@@ -121,12 +124,12 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
             Runnable coordinatorCheck,
             IntakeGate gate,
             RouterMetrics metrics) {
-        this.check =
-                new TopicWritabilityCheck(admin, monitored.bootstrapServers(), any -> false, destinations::containsKey);
+        this.bootstrapServers = monitored.kafka().bootstrapServers();
+        this.view = new TopicView(monitored.kafka(), CHECK_INTERVAL);
+        this.check = new TopicWritabilityCheck(admin, bootstrapServers, any -> false, destinations::containsKey);
         this.wrongSettings = monitored.wrongSettings();
         this.internalTopics = monitored.internalTopics().stream()
                 .collect(Collectors.toUnmodifiableMap(TopicSpec::name, spec -> spec));
-        this.bootstrapServers = monitored.bootstrapServers();
         this.specFactory = monitored.specFactory();
         this.autoCreate = monitored.autoCreate();
         this.registry = registry;
@@ -242,9 +245,10 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     @Override
     public void close() {
         loop.stopNow();
+        view.close();
     }
 
-    private void checkOrPause() {
+    private Duration checkOrPause() {
         try {
             check();
         } catch (KafkaException outage) {
@@ -255,13 +259,14 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
                 gate.pause(prefix + outage.getMessage() + KafkaErrors.advice(outage));
             }
         }
+        return view.untilNextLook();
     }
 
     private void check() {
         destinations.values().removeIf(tracked -> monotonicMillis() - tracked.requestedAt > evictionMillis);
         Set<String> topics = new HashSet<>(internalTopics.keySet());
         topics.addAll(destinations.keySet());
-        Map<String, DestinationStatus> observed = check.fetchStates(topics);
+        Map<String, DestinationStatus> observed = check.fetchStates(topics, view);
         Map<String, String> internalDown = new TreeMap<>();
         Map<String, String> down = new TreeMap<>();
         observed.forEach((topic, found) -> {
@@ -281,7 +286,9 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
         });
         metrics.destinationsDown(down.size() - internalDown.size());
         metrics.topicsDown(down);
-        coordinatorCheck.run();
+        if (!gate.hasNewHeartbeat()) {
+            coordinatorCheck.run();
+        }
         if (internalDown.isEmpty()) {
             gate.resume();
         } else {

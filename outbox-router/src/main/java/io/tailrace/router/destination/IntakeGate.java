@@ -2,7 +2,11 @@ package io.tailrace.router.destination;
 
 import io.tailrace.broker.client.Throttling;
 import io.tailrace.router.metrics.RouterMetrics;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.DoubleSupplier;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
 import org.apache.kafka.streams.KafkaStreams;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,6 +26,9 @@ public final class IntakeGate {
     private final Throttling throttling = new Throttling("router", System::nanoTime);
     private @Nullable KafkaStreams streams;
     private volatile String reason = "";
+
+    private DoubleSupplier heartbeats = () -> 0;
+    private double seenHeartbeats;
 
     public IntakeGate(RouterMetrics metrics) {
         this.metrics = metrics;
@@ -48,6 +55,23 @@ public final class IntakeGate {
         if (!reason.isEmpty()) {
             topology.pause();
         }
+    }
+
+    /** Watches a new group member, in place of the last one. Any member's heartbeats show that the coordinator answers. */
+    public synchronized void watchHeartbeats(Map<MetricName, ? extends Metric> consumerMetrics) {
+        for (Metric each : consumerMetrics.values()) {
+            if (each.metricName().name().equals("heartbeat-total")) {
+                heartbeats = () -> each.metricValue() instanceof Double count ? count : 0;
+                seenHeartbeats = 0;
+            }
+        }
+    }
+
+    /** Whether the coordinator has answered a heartbeat since the last call. */
+    synchronized boolean hasNewHeartbeat() {
+        double before = seenHeartbeats;
+        seenHeartbeats = heartbeats.getAsDouble();
+        return seenHeartbeats > before;
     }
 
     /** Pauses consumption. Logs only once, even if the reason changes. */

@@ -2,6 +2,8 @@ package io.tailrace.router.destination;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.TopicSnapshot;
+import io.tailrace.broker.topic.TopicView;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.DestinationStatus.State;
 import java.util.ArrayList;
@@ -16,7 +18,6 @@ import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
-import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
@@ -25,8 +26,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
@@ -67,19 +68,12 @@ public final class TopicWritabilityCheck {
      *
      * @throws KafkaException if the cluster is unreachable
      */
-    public Map<String, DestinationStatus> fetchStates(Set<String> topics) {
-        List<String> names = List.copyOf(topics);
-        Map<String, KafkaFuture<TopicDescription>> described = admin.describeTopics(
-                        names,
-                        new DescribeTopicsOptions()
-                                .includeAuthorizedOperations(true)
-                                .timeoutMs(TIMEOUT_MILLIS))
-                .topicNameValues();
+    public Map<String, DestinationStatus> fetchStates(Set<String> topics, TopicView view) {
+        TopicSnapshot described = view.look(topics);
         Map<String, DestinationStatus> states = new HashMap<>();
         List<TopicDescription> permitted = new ArrayList<>();
-        for (String name : names) {
-            checkAccess(name, Objects.requireNonNull(described.get(name)), permitted::add)
-                    .ifPresent(refusal -> states.put(name, refusal));
+        for (String name : topics) {
+            checkAccess(name, described, permitted::add).ifPresent(refusal -> states.put(name, refusal));
         }
         Map<ConfigResource, KafkaFuture<Config>> requested = admin.describeConfigs(
                         permitted.stream()
@@ -118,16 +112,17 @@ public final class TopicWritabilityCheck {
 
     /** Returns why the router cannot use the topic, or else passes on its description. */
     private Optional<DestinationStatus> checkAccess(
-            String topic, KafkaFuture<TopicDescription> description, Consumer<TopicDescription> onPermitted) {
-        TopicDescription found;
-        try {
-            found = AdminCalls.await(description);
-        } catch (UnknownTopicOrPartitionException e) {
+            String topic, TopicSnapshot described, Consumer<TopicDescription> onPermitted) {
+        ApiException refusal = described.refused().get(topic);
+        if (refusal != null) {
+            return Optional.of(
+                    refusal instanceof AuthorizationException
+                            ? forbidden(topic, "see", "Describe")
+                            : DestinationStatus.down(State.FORBIDDEN, String.valueOf(refusal.getMessage())));
+        }
+        TopicDescription found = described.existing().get(topic);
+        if (found == null) {
             return Optional.of(DestinationStatus.down(State.MISSING, "topic is missing"));
-        } catch (InvalidTopicException refused) {
-            return Optional.of(DestinationStatus.down(State.FORBIDDEN, String.valueOf(refused.getMessage())));
-        } catch (AuthorizationException refused) {
-            return Optional.of(forbidden(topic, "see", "Describe"));
         }
         Set<AclOperation> allowed = found.authorizedOperations();
         boolean isRead = isInput.test(topic);

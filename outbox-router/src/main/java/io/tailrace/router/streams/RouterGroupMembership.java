@@ -25,6 +25,9 @@ public final class RouterGroupMembership {
 
     private static final int TIMEOUT_MILLIS = 5_000;
 
+    /** A second shorter, because the coordinator is asked only after a second without an answer to a heartbeat. */
+    private static final int CHECK_TIMEOUT_MILLIS = 4_000;
+
     /** Precedes the thread number, which Kafka Streams also appends to the thread's {@code group.instance.id}. */
     private static final String THREAD_NAME_INFIX = "-StreamThread-";
 
@@ -56,7 +59,7 @@ public final class RouterGroupMembership {
      * @throws KafkaException if it does not
      */
     public void checkCoordinator() {
-        ListConsumerGroupOffsetsOptions options = new ListConsumerGroupOffsetsOptions().timeoutMs(TIMEOUT_MILLIS);
+        ListConsumerGroupOffsetsOptions options = new ListConsumerGroupOffsetsOptions().timeoutMs(CHECK_TIMEOUT_MILLIS);
         try {
             AdminCalls.await(admin.listConsumerGroupOffsets(group, options).partitionsToOffsetAndMetadata());
         } catch (KafkaException e) {

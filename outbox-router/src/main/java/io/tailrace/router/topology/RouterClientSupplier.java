@@ -115,7 +115,7 @@ public record RouterClientSupplier(
                 ? Optional.empty()
                 : Optional.of(config.router().commitInterval());
         CommitPacer commits = new CommitPacer(fixedInterval, maxPollRecords, System::nanoTime);
-        return new GatedConsumer(
+        GatedConsumer consumer = new GatedConsumer(
                 effective,
                 gate::isPaused,
                 isStopping,
@@ -123,6 +123,8 @@ public record RouterClientSupplier(
                 offsetInitializer,
                 commits,
                 throttling);
+        gate.watchHeartbeats(consumer.metrics());
+        return consumer;
     }
 
     @Override

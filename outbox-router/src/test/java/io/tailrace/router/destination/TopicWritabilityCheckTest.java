@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.topic.TopicView;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -28,12 +30,13 @@ class TopicWritabilityCheckTest {
         String internal = stack.createTopic("internal", 1, Map.of(LIMIT, "2000"));
         String destination = stack.createTopic("destination", 1, Map.of(LIMIT, "2000"));
         Set<String> both = Set.of(internal, destination);
-        try (Admin admin = stack.admin()) {
+        try (Admin admin = stack.admin();
+                TopicView view = new TopicView(new KafkaConfig(stack.bootstrapServers(), Map.of()), Duration.ZERO)) {
             TopicWritabilityCheck check =
                     new TopicWritabilityCheck(admin, stack.bootstrapServers(), any -> false, destination::equals);
             await().atMost(Duration.ofMinutes(1))
-                    .until(() ->
-                            check.fetchStates(both).values().stream().allMatch(each -> each.maxMessageBytes() == 2000));
+                    .until(() -> check.fetchStates(both, view).values().stream()
+                            .allMatch(each -> each.maxMessageBytes() == 2000));
 
             for (String topic : List.of(internal, destination)) {
                 AlterConfigOp lower = new AlterConfigOp(new ConfigEntry(LIMIT, "1000"), AlterConfigOp.OpType.SET);
@@ -43,13 +46,14 @@ class TopicWritabilityCheckTest {
             }
 
             await().atMost(Duration.ofMinutes(1))
-                    .until(() -> statusOf(destination, check, both).maxMessageBytes() == 1000);
-            assertThat(statusOf(internal, check, both).maxMessageBytes()).isEqualTo(2000);
-            assertThat(statusOf(internal, check, both).state()).isEqualTo(DestinationStatus.State.WRITABLE);
+                    .until(() -> statusOf(destination, check, both, view).maxMessageBytes() == 1000);
+            assertThat(statusOf(internal, check, both, view).maxMessageBytes()).isEqualTo(2000);
+            assertThat(statusOf(internal, check, both, view).state()).isEqualTo(DestinationStatus.State.WRITABLE);
         }
     }
 
-    private static DestinationStatus statusOf(String topic, TopicWritabilityCheck check, Set<String> topics) {
-        return Objects.requireNonNull(check.fetchStates(topics).get(topic));
+    private static DestinationStatus statusOf(
+            String topic, TopicWritabilityCheck check, Set<String> topics, TopicView view) {
+        return Objects.requireNonNull(check.fetchStates(topics, view).get(topic));
     }
 }

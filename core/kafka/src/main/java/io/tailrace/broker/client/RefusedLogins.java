@@ -89,7 +89,7 @@ public final class RefusedLogins {
 
     /** Keeps only a hash of the secret. */
     private static RefusedLogins of(Map<String, Object> settings) {
-        Object key = List.of(
+        Object key = List.<Object>of(
                 String.valueOf(settings.get(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG)),
                 Objects.hashCode(settings.get(KafkaSecurityValidator.JAAS)));
         return BY_LOGIN.computeIfAbsent(key, any -> new RefusedLogins());

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -71,8 +72,16 @@ public final class SharedKafka {
      */
     public static Shared<LoginRetryingProducer> producer(Map<String, Object> settings) {
         return Shared.acquire(
-                List.of(LoginRetryingProducer.class, Map.copyOf(settings)),
-                () -> new LoginRetryingProducer(settings),
+                Map.copyOf(settings), () -> new LoginRetryingProducer(settings), LoginRetryingProducer::close);
+    }
+
+    /** Like {@link #producer(Map)}, with a client id that begins with the name. It is unique, because JMX registers it. */
+    public static Shared<LoginRetryingProducer> producer(String name, Map<String, Object> settings) {
+        Map<String, Object> named = new HashMap<>(settings);
+        named.put(AdminClientConfig.CLIENT_ID_CONFIG, name + "-" + UUID.randomUUID());
+        return Shared.acquire(
+                List.<Object>of(name, Map.copyOf(settings)),
+                () -> new LoginRetryingProducer(named),
                 LoginRetryingProducer::close);
     }
 
@@ -83,7 +92,7 @@ public final class SharedKafka {
 
     /** Returns the attachment of this type and name, and creates it at the first call. */
     public <T extends Attachment> T attachment(Class<T> type, String name, Supplier<T> create) {
-        return type.cast(attachments.computeIfAbsent(List.of(type, name), any -> create.get()));
+        return type.cast(attachments.computeIfAbsent(List.<Object>of(type, name), any -> create.get()));
     }
 
     /** Returns a handle of the shared admin client; empty if nothing holds the clients. */

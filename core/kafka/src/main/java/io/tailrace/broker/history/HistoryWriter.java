@@ -5,6 +5,9 @@ import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.client.LoginRetryingProducer;
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.StartRefused;
@@ -15,9 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.InvalidRecordException;
@@ -31,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a part's reports to Kafka, with its own thread and producer, so that no failure here reaches a row. Thread-safe;
- * single use.
+ * Sends a part's reports to Kafka, with its own thread, so that no failure here reaches a row. The parts of a process
+ * share one producer for that. Thread-safe; single use.
  */
 final class HistoryWriter implements AutoCloseable {
 
@@ -55,7 +56,7 @@ final class HistoryWriter implements AutoCloseable {
     private volatile boolean mayCreateTopic;
 
     // Used only by the loop's thread.
-    private @Nullable KafkaProducer<byte[], byte[]> producer;
+    private @Nullable Shared<LoginRetryingProducer> producer;
     private Duration retryDelay = MIN_RETRY_DELAY;
     private String warnedOf = "";
     private boolean hasTried;
@@ -133,16 +134,16 @@ final class HistoryWriter implements AutoCloseable {
 
     private void sendAll() {
         if (producer == null && prepareTopic()) {
-            producer = KafkaClients.producer(producerSettings());
+            producer = SharedKafka.producer("tailrace-history", producerSettings());
         }
         for (var next = buffer.next(); producer != null && next.isPresent(); next = buffer.next()) {
-            send(producer, next.get());
+            send(producer.get(), next.get());
         }
     }
 
-    private void send(KafkaProducer<byte[], byte[]> connected, ProducerRecord<byte[], byte[]> record) {
+    private void send(LoginRetryingProducer connected, ProducerRecord<byte[], byte[]> record) {
         try {
-            AdminCalls.await(connected.send(record));
+            AdminCalls.await(connected.send(record, (written, failure) -> {}));
         } catch (TopicAuthorizationException e) {
             throw missingRight("Write");
         } catch (KafkaException e) {
@@ -208,8 +209,6 @@ final class HistoryWriter implements AutoCloseable {
 
     private Map<String, Object> producerSettings() {
         Map<String, Object> settings = ClientSettings.producer(kafka);
-        // An id of its own, because the client registers it with JMX.
-        settings.put(ProducerConfig.CLIENT_ID_CONFIG, "tailrace-history-" + UUID.randomUUID());
         settings.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
         settings.put(ProducerConfig.LINGER_MS_CONFIG, 0);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, CALL_TIMEOUT.toMillis());
@@ -235,7 +234,7 @@ final class HistoryWriter implements AutoCloseable {
         if (producer != null) {
             // An interrupt would make the close throw. The loop has its stop signal.
             var unused = Thread.interrupted();
-            producer.close(Duration.ZERO);
+            producer.close();
             producer = null;
         }
     }

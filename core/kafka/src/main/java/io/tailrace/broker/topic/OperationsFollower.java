@@ -1,6 +1,7 @@
 package io.tailrace.broker.topic;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientOnDemand;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.read.TopicScanner;

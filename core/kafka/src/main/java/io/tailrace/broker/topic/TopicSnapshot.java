@@ -100,7 +100,12 @@ public record TopicSnapshot(Map<String, TopicDescription> existing, Map<String, 
                 : Optional.empty();
     }
 
-    private static TopicSnapshot describeByNames(Admin admin, Set<String> topics) {
+    /**
+     * Describes topics once. A watcher uses {@link TopicView} instead.
+     *
+     * @throws KafkaException if the cluster is unreachable
+     */
+    public static TopicSnapshot describeByNames(Admin admin, Set<String> topics) {
         Map<String, TopicDescription> found = new HashMap<>();
         Map<String, ApiException> refusals = new HashMap<>();
         admin.describeTopics(topics, options()).topicNameValues().forEach((topic, answer) -> {

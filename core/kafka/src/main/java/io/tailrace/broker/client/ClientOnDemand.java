@@ -1,4 +1,4 @@
-package io.tailrace.broker.topic;
+package io.tailrace.broker.client;
 
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * A Kafka client for work that comes in bursts, such as a start. It opens at its first use, and closes after a failure or
  * half a minute without use. Threads use it in turn. Thread-safe.
  */
-final class ClientOnDemand<T> implements AutoCloseable {
+public final class ClientOnDemand<T> implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientOnDemand.class);
     private static final Duration MAX_IDLE = Duration.ofSeconds(30);
@@ -32,12 +32,13 @@ final class ClientOnDemand<T> implements AutoCloseable {
     private @Nullable BackgroundLoop closer;
     private Deadline idle = Deadline.after(MAX_IDLE);
 
-    ClientOnDemand(Supplier<T> open, Consumer<T> close) {
+    public ClientOnDemand(Supplier<T> open, Consumer<T> close) {
         this.open = open;
         this.close = close;
     }
 
-    void use(Consumer<T> work) {
+    /** Runs work with the client, and opens that if need be. */
+    public void use(Consumer<T> work) {
         boolean unused = locked(() -> {
             if (client == null) {
                 client = open.get();
@@ -60,11 +61,11 @@ final class ClientOnDemand<T> implements AutoCloseable {
     }
 
     /** Runs work while no other thread uses the client. The work may call the other methods. */
-    <R> R locked(Supplier<R> work) {
+    public <R> R locked(Supplier<R> work) {
         try {
-            if (!lock.tryLock(OperationsTopic.READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new TimeoutException("an earlier call to Kafka has not ended within "
-                        + OperationsTopic.READ_TIMEOUT.toSeconds() + " s");
+            if (!lock.tryLock(ClientSettings.PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new TimeoutException(
+                        "an earlier call to Kafka has not ended within " + ClientSettings.PATIENCE.toSeconds() + " s");
             }
         } catch (InterruptedException e) {
             throw new InterruptException(e);
@@ -86,7 +87,7 @@ final class ClientOnDemand<T> implements AutoCloseable {
     }
 
     /** Closes the client. The next use opens another. */
-    void discard() {
+    public void discard() {
         lock.lock();
         try {
             T old = client;
