@@ -2,9 +2,9 @@ package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.KafkaTimeouts;
+import io.tailrace.broker.client.RestingConsumer;
 import io.tailrace.broker.read.ConsumerPositions;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.BackgroundLoop;
@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
@@ -62,7 +63,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     /** Bounds how much the next owner rereads after a crash. */
     private static final Duration COMMIT_INTERVAL = Duration.ofMillis(200);
 
-    /** After this time without rows, the partitions and the health are reviewed only this often. Polling goes on as before. */
+    /** After this time without rows, fetches are long, and the partitions and the health are reviewed only this often. */
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
 
     /** For blocking Kafka calls, including the final commit and leaving the group. */
@@ -94,6 +95,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     private final BackgroundLoop loop =
             BackgroundLoop.paced("tailrace-executor-intake", BACKOFF, this::run, this::failUnexpectedly);
     private final Queue<CommitRequest> initialOffsets = new ConcurrentLinkedQueue<>();
+    private final AtomicLong rebalances = new AtomicLong();
 
     private long nextCommit = System.nanoTime();
     private long lastBusyNanos = System.nanoTime();
@@ -169,6 +171,11 @@ public final class ExecutorConsumer implements AutoCloseable {
         return state.health();
     }
 
+    /** Counts the rebalances that this member has finished. While it is ready, no member joins or leaves without one. */
+    public long rebalances() {
+        return rebalances.get();
+    }
+
     /**
      * Commits settled offsets and leaves the group. Stop the workers first: offsets that settle later are not
      * committed.
@@ -193,10 +200,10 @@ public final class ExecutorConsumer implements AutoCloseable {
             return BACKOFF;
         }
         try {
-            KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(settings());
+            RestingConsumer consumer = RestingConsumer.create(settings());
             StartOffsets startOffsets = new StartOffsets(config, spec, KAFKA_CALL_TIMEOUT);
-            AssignedPartitions partitions = new AssignedPartitions(
-                    consumer, queues, metrics, startOffsets, () -> lastContactNanos = System.nanoTime());
+            AssignedPartitions partitions =
+                    new AssignedPartitions(consumer, queues, metrics, startOffsets, this::onRebalanced);
             try {
                 List<String> topics = List.of();
                 while (!loop.isStopped() && !startOffsets.isOutdated()) {
@@ -232,6 +239,11 @@ public final class ExecutorConsumer implements AutoCloseable {
         return BACKOFF;
     }
 
+    private void onRebalanced() {
+        lastContactNanos = System.nanoTime();
+        rebalances.incrementAndGet();
+    }
+
     /** After an {@link Error} a new consumer is likely to fail too, and each would rebalance the whole group. */
     private void failUnexpectedly(Throwable error) {
         loop.stop();
@@ -246,18 +258,18 @@ public final class ExecutorConsumer implements AutoCloseable {
         KeyPartitions.useAssignor(settings, config, KeyPartitions.OriginalCountStickyAssignor.class);
         KafkaTimeouts.addGroupMember(settings);
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
-        settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 100);
         settings.putIfAbsent(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, MAX_PARTITION_FETCH_BYTES);
         settings.putIfAbsent(ConsumerConfig.METADATA_MAX_AGE_CONFIG, METADATA_MAX_AGE_MILLIS);
         settings.compute(ConsumerConfig.CLIENT_ID_CONFIG, (key, configured) -> spec.newClientId(configured));
         return settings;
     }
 
-    private void pollOnce(
-            KafkaConsumer<byte[], byte[]> consumer, AssignedPartitions partitions, StartOffsets startOffsets) {
+    private void pollOnce(RestingConsumer consumer, AssignedPartitions partitions, StartOffsets startOffsets) {
         ConsumerRecords<byte[], byte[]> records;
         try {
-            records = consumer.poll(POLL_TIMEOUT);
+            records = isIdle() && consumer.paused().isEmpty()
+                    ? consumer.pollIdle(POLL_TIMEOUT)
+                    : consumer.poll(POLL_TIMEOUT);
         } catch (OffsetOutOfRangeException e) {
             Map<TopicPartition, Long> skippedTo = startOffsets.skipDeletedMarkers(consumer, e);
             if (skippedTo.isEmpty()) {
@@ -291,12 +303,16 @@ public final class ExecutorConsumer implements AutoCloseable {
         }
     }
 
+    private boolean isIdle() {
+        return System.nanoTime() - lastBusyNanos > IDLE_INTERVAL.toNanos();
+    }
+
     private boolean mayRest(ConsumerRecords<byte[], byte[]> records) {
         long now = System.nanoTime();
         if (!records.isEmpty() || !state.health().isReady()) {
             lastBusyNanos = now;
         }
-        if (now - lastBusyNanos > IDLE_INTERVAL.toNanos() && now - lastReviewNanos < IDLE_INTERVAL.toNanos()) {
+        if (isIdle() && now - lastReviewNanos < IDLE_INTERVAL.toNanos()) {
             return true;
         }
         lastReviewNanos = now;

@@ -19,6 +19,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.Deserializer;
 
 /**
  * Factory for all of Tailrace's Kafka producers, consumers and admin clients. Callers base their settings on {@link
@@ -56,7 +57,7 @@ public final class KafkaClients {
         return create(settings, ByteConsumer::new);
     }
 
-    private static <T> T create(Map<String, Object> settings, Function<Map<String, Object>, T> constructor) {
+    static <T> T create(Map<String, Object> settings, Function<Map<String, Object>, T> constructor) {
         try {
             return constructor.apply(settings);
         } catch (InterruptException e) {
@@ -72,11 +73,15 @@ public final class KafkaClients {
         private final PollLimit limit;
 
         protected ByteConsumer(Map<String, Object> settings) {
-            this(settings, new PollLimit());
+            this(settings, new ByteArrayDeserializer());
         }
 
-        private ByteConsumer(Map<String, Object> settings, PollLimit limit) {
-            super(KafkaTimeouts.closingIdleConnections(settings), new ByteArrayDeserializer(), limit);
+        ByteConsumer(Map<String, Object> settings, Deserializer<byte[]> keys) {
+            this(settings, keys, new PollLimit());
+        }
+
+        private ByteConsumer(Map<String, Object> settings, Deserializer<byte[]> keys, PollLimit limit) {
+            super(KafkaTimeouts.closingIdleConnections(settings), keys, limit);
             this.limit = limit;
             RefusedLogins.install(settings, this, "delegate", "client", "client");
         }

@@ -1,0 +1,80 @@
+package io.tailrace.broker.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+
+/** A long fetch lasts four minutes here, so whatever waits behind one fails its test. */
+@RealParts
+class RestingConsumerTest {
+
+    private static final Duration POLL = Duration.ofMillis(50);
+    private static final int LONG_WAIT_MILLIS = 240_000;
+
+    @Test
+    void seekAfterTheFirstRecordAndNewPartitionDoNotWaitForALongFetch(Stack stack) {
+        String topic = stack.createTopic("rows", 2);
+        TopicPartition first = new TopicPartition(topic, 0);
+        TopicPartition added = new TopicPartition(topic, 1);
+        KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
+        Map<String, Object> settings = ClientSettings.consumer(kafka);
+        settings.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, 4 * LONG_WAIT_MILLIS);
+        try (var producer = KafkaClients.producer(ClientSettings.producer(kafka));
+                RestingConsumer consumer = RestingConsumer.create(settings, LONG_WAIT_MILLIS)) {
+            var unused = producer.send(new ProducerRecord<>(topic, 1, new byte[1], null));
+            consumer.assign(List.of(first));
+            consumer.seek(first, 0);
+
+            rest(consumer);
+            var unusedToo = producer.send(new ProducerRecord<>(topic, 0, new byte[1], null));
+            awaitRecord(() -> consumer.pollIdle(POLL), first);
+            consumer.seek(first, 0);
+            awaitRecord(() -> consumer.poll(POLL), first);
+
+            rest(consumer);
+            consumer.assign(List.of(first, added));
+            consumer.seek(added, 0);
+            awaitRecord(() -> consumer.poll(POLL), added);
+        }
+    }
+
+    /** Polls until no fetch has been answered for the time of five short ones. */
+    private static void rest(RestingConsumer consumer) {
+        AtomicInteger fetches = new AtomicInteger();
+        await().atMost(Duration.ofMinutes(1))
+                .during(Duration.ofMillis(500))
+                .pollInterval(Duration.ofMillis(1))
+                .pollInSameThread()
+                .until(() -> {
+                    assertThat(consumer.pollIdle(POLL)).isEmpty();
+                    return fetches.getAndSet(answeredFetches(consumer)) == fetches.get() && consumer.isResting();
+                });
+    }
+
+    private static int answeredFetches(RestingConsumer consumer) {
+        return consumer.metrics().values().stream()
+                .filter(metric -> metric.metricName().name().equals("fetch-total"))
+                .mapToInt(metric -> ((Number) metric.metricValue()).intValue())
+                .sum();
+    }
+
+    private static void awaitRecord(Supplier<ConsumerRecords<byte[], byte[]>> poll, TopicPartition partition) {
+        await().atMost(Duration.ofSeconds(30))
+                .pollInterval(Duration.ofMillis(1))
+                .pollInSameThread()
+                .until(() -> !poll.get().records(partition).isEmpty());
+    }
+}
