@@ -4,9 +4,12 @@ import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.client.LoginRetryingProducer;
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.client.Throttling;
 import io.tailrace.broker.client.Throttling.Traffic;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -26,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -37,7 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a row's outcome to the router, and lets its offset be committed once Kafka acknowledges it. Thread-safe.
+ * Sends a row's outcome to the router, and lets its offset be committed once Kafka acknowledges it. The channels
+ * of a process share one producer. Thread-safe.
  *
  * <p>A reply about a waiting or dead row can become stale. A stalled process may lose its partition unnoticed; the next
  * owner replies, an operator replays the dead row, and it completes. The late reply would then make it a dead letter
@@ -60,10 +65,12 @@ public final class ReplySender implements AutoCloseable {
     /** Further acknowledgements of dead letters are dropped, for example during a database outage. */
     private static final int MAX_UNRECORDED = 10_000;
 
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
+
     private record DeadRow(UUID id, int revision) {}
 
     private final Set<DeadRow> unrecorded = ConcurrentHashMap.newKeySet();
-    private final LoginRetryingProducer producer;
+    private final Shared<LoginRetryingProducer> producer;
     private final Throttling throttling = new Throttling("executor", System::nanoTime);
     private final String topic;
     private final int partitions;
@@ -71,7 +78,13 @@ public final class ReplySender implements AutoCloseable {
     private final RowTable table;
     private final ExecutorMetrics metrics;
     private final long maxAgeNanos;
+
+    // Guarded by this.
     private boolean failing;
+    private boolean isClosed;
+
+    /** The replies whose callback has not ended. */
+    private int pending;
 
     /** Connects in the background. */
     public ReplySender(
@@ -90,7 +103,7 @@ public final class ReplySender implements AutoCloseable {
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, sessionTimeout.toMillis() / MAX_BLOCK_DIVISOR);
         settings.put(ProducerConfig.LINGER_MS_CONFIG, 0);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
-        this.producer = new LoginRetryingProducer(settings);
+        this.producer = SharedKafka.producer(settings);
     }
 
     /**
@@ -143,26 +156,64 @@ public final class ReplySender implements AutoCloseable {
     /** Waits briefly for pending sends. The partition's next owner repeats unacknowledged replies. */
     @Override
     public void close() {
-        producer.close(Duration.ofSeconds(3));
+        awaitPendingSends();
+        producer.close();
+    }
+
+    /** Closing the producer would not wait while another channel still has it. */
+    private synchronized void awaitPendingSends() {
+        Deadline deadline = Deadline.after(isClosed ? Duration.ZERO : CLOSE_TIMEOUT);
+        isClosed = true;
+        try {
+            while (pending > 0 && !deadline.isExpired()) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadline.remainingNanos());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized boolean beginSend() {
+        if (!isClosed) {
+            pending++;
+        }
+        return !isClosed;
+    }
+
+    private synchronized void endSend() {
+        pending--;
+        notifyAll();
     }
 
     /** Runs the callback or resubmits the task, on any thread and possibly before this method returns. */
     private void produce(RowTask task, ExecutorReply reply, Runnable onAcknowledged) {
+        ProducerRecord<byte[], byte[]> record = toRecord(reply);
+        if (!beginSend()) {
+            task.resubmit();
+            return;
+        }
         try {
-            var unused = producer.send(toRecord(reply), (written, failure) -> {
-                throttling.report(Traffic.WRITES, producer.throttleMillis());
-                if (failure == null) {
-                    if (reply.peer() == null) {
-                        metrics.recordReply(reply.kind());
-                    }
-                    logStateChange(null);
-                    onAcknowledged.run();
-                } else {
-                    handleFailure(task, reply, failure, onAcknowledged);
-                }
-            });
+            var unused =
+                    producer.get().send(record, (written, failure) -> onAnswer(task, reply, failure, onAcknowledged));
         } catch (KafkaException | IllegalStateException failure) {
-            handleFailure(task, reply, failure, onAcknowledged);
+            onAnswer(task, reply, failure, onAcknowledged);
+        }
+    }
+
+    private void onAnswer(RowTask task, ExecutorReply reply, @Nullable Exception failure, Runnable onAcknowledged) {
+        try {
+            throttling.report(Traffic.WRITES, producer.get().throttleMillis());
+            if (failure == null) {
+                if (reply.peer() == null) {
+                    metrics.recordReply(reply.kind());
+                }
+                logStateChange(null);
+                onAcknowledged.run();
+            } else {
+                handleFailure(task, reply, failure, onAcknowledged);
+            }
+        } finally {
+            endSend();
         }
     }
 
