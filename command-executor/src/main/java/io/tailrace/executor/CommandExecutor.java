@@ -4,11 +4,14 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.broker.client.MarkerBugCheck;
 import io.tailrace.broker.client.MetadataLag;
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.history.HistoryRecorder;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicView;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -73,7 +76,6 @@ public final class CommandExecutor implements Part {
     private final MeterRegistry registry;
     private final HistoryRecorder history;
     private final ChannelWorkers workers;
-    private final CommandTopics commandTopics;
     private final CopyGate copyGate;
 
     private final List<ChannelWorkers> subscriptions = new CopyOnWriteArrayList<>();
@@ -86,6 +88,9 @@ public final class CommandExecutor implements Part {
 
     /** Null until the start opens the channels, which share it. */
     private volatile @Nullable ExecutorPool sharedPool;
+
+    /** Held from the start until the last checkpoint is saved. */
+    private volatile @Nullable Shared<SharedKafka> clients;
 
     /** Subscriptions derive their topics from these routes. */
     private volatile RoutesConfig routes;
@@ -112,7 +117,6 @@ public final class CommandExecutor implements Part {
         this.registry = registry;
         this.history = new HistoryRecorder(this.config, this);
         this.workers = new ChannelWorkers(this.config, Topics.COMMANDS, registry, history.activity());
-        this.commandTopics = new CommandTopics(this.config);
         this.copyGate = new CopyGate(this.config, workers);
     }
 
@@ -136,6 +140,7 @@ public final class CommandExecutor implements Part {
                 ownHealth = Health.ready();
             } catch (RuntimeException | Error e) {
                 closeChannels();
+                releaseClients();
                 ownHealth = new Health(State.FAILED, String.valueOf(e.getMessage()));
                 throw e;
             }
@@ -181,15 +186,24 @@ public final class CommandExecutor implements Part {
             }
             ownHealth = new Health(State.STOPPED, "");
         }
-        closeChannels();
-        if (workers.startedConsumer() != null) {
-            CheckpointWriter.saveAtShutdown(config, CheckpointWriter.executorCheckpoints(config));
-            LOG.info("Executor stopped: source={}", config.source().name());
+        try {
+            closeChannels();
+            if (workers.startedConsumer() != null) {
+                CheckpointWriter.saveAtShutdown(config, CheckpointWriter.executorCheckpoints(config));
+                LOG.info("Executor stopped: source={}", config.source().name());
+            }
+        } finally {
+            releaseClients();
         }
+    }
+
+    private void releaseClients() {
+        Optional.ofNullable(clients).ifPresent(Shared::close);
     }
 
     private void open() {
         KafkaPropertiesValidator.requireValid(config.kafka());
+        clients = SharedKafka.hold(config.kafka());
         handlers = WebhookHandler.addTo(handlers, WebhookSettings.ofCommands(config), clock);
         Map<String, ExternalHandler> webhooks = new HashMap<>();
         WebhookSettings.ofSubscriptions(config)
@@ -199,6 +213,8 @@ public final class CommandExecutor implements Part {
         DeclaredSchedules.requireStorable(config, handlers);
         receiver = Receiver.of(config, () -> routes, registry, clock).map(workers::closeOnStop);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);
+        CommandTopics commandTopics =
+                new CommandTopics(config, workers.closeOnStop(new TopicView(config.kafka(), REFRESH_INTERVAL)));
         List<SubscriptionConfig> handled = handledSubscriptions(webhooks.keySet());
         List<Integer> workerCounts = Stream.concat(
                         Stream.of(config.executor().workers()), handled.stream().map(SubscriptionConfig::workers))
@@ -207,7 +223,7 @@ public final class CommandExecutor implements Part {
                 ExecutorPool.open(config.source(), Channel.transactionLimit(config.executor()), workerCounts);
         sharedPool = pool;
         workers.open(
-                admin -> refreshCommands(admin, peers),
+                admin -> refreshCommands(admin, commandTopics, peers),
                 new ChannelHandlers(Topics.COMMANDS, handlers),
                 peers,
                 pool,
@@ -264,12 +280,12 @@ public final class CommandExecutor implements Part {
         Optional.ofNullable(sharedPool).ifPresent(ExecutorPool::close);
     }
 
-    private Optional<Duration> refreshCommands(Admin admin, PeerDiscovery peers) {
+    private Optional<Duration> refreshCommands(Admin admin, CommandTopics commandTopics, PeerDiscovery peers) {
         if (workers.startedConsumer() == null) {
             if (awaitsApplication && !handlers.mayBegin()) {
                 return Optional.of(APPLICATION_POLL_INTERVAL);
             }
-            ConsumerSpec consumerSpec = prepareTopics(admin, peers);
+            ConsumerSpec consumerSpec = prepareTopics(admin, commandTopics, peers);
             // The checks have run, so a refusal reaches the start. Joining now would stall the assigned partitions.
             awaitsApplication = !handlers.mayBegin();
             if (awaitsApplication) {
@@ -287,10 +303,10 @@ public final class CommandExecutor implements Part {
             commandTopics.refresh(admin);
             peers.updateStandby(admin);
         }
-        return Optional.of(REFRESH_INTERVAL);
+        return Optional.of(commandTopics.untilNextRefresh());
     }
 
-    private ConsumerSpec prepareTopics(Admin admin, PeerDiscovery peers) {
+    private ConsumerSpec prepareTopics(Admin admin, CommandTopics commandTopics, PeerDiscovery peers) {
         Topics topics = config.topicNames();
         TopicCatalog catalog = new TopicCatalog(topics, config.topics());
         TopicProvisioner provisioner = new TopicProvisioner(

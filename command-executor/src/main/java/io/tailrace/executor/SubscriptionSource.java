@@ -32,7 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.admin.TopicListing;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +42,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionSource.class);
 
-    private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(3);
+    /** A static member can restart with other patterns, and cause no rebalance. */
+    private static final Duration COMPARISON_INTERVAL = Duration.ofSeconds(30);
 
     private static final Duration RISK_INTERVAL = Duration.ofSeconds(30);
 
@@ -54,7 +55,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     private final Clock clock;
     private final ChannelWorkers workers;
     private final String redeliveryTopic;
-    private final HiddenDestinations hidden;
+    private final SubscriptionTopics finder;
 
     /** The topics being consumed, including the redelivery topic. */
     private volatile List<String> topics = List.of();
@@ -67,6 +68,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
 
     private final SubscriptionPatterns patterns;
 
+    private long comparedAtRebalance;
+    private Deadline nextComparison = Deadline.after(Duration.ZERO);
     private Deadline nextRiskCheck = Deadline.after(Duration.ZERO);
     private List<String> risks = List.of();
 
@@ -84,8 +87,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         this.clock = clock;
         this.workers = workers;
         this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
-        this.hidden = new HiddenDestinations(config, subscription.name());
-        workers.metrics.registerHiddenTopics(hidden::count);
+        this.finder = workers.closeOnStop(new SubscriptionTopics(config, subscription.name()));
+        workers.metrics.registerHiddenTopics(finder::hiddenCount);
     }
 
     /** Returns the configuration of a subscription's workers. */
@@ -106,17 +109,43 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     /** Polls for new topics, because a routed topic is created only with its first event. */
     @Override
     public Optional<Duration> refresh(Admin admin) {
-        patterns.compareWithMembers(admin);
+        compareWithMembers(admin);
         SubscribedTopics wanted = topicsOf(subscription.events());
-        Map<String, TopicListing> existing = AdminCalls.await(admin.listTopics().namesToListings());
+        Map<String, Uuid> existing = finder.look(wanted, knownTopics());
+        if (!started) {
+            // Offsets may remain for any topic, and one that is missed now would be read from its start.
+            existing = SubscriptionTopics.listAll(admin);
+        }
         createOwnTopics(admin, existing.keySet());
         refreshTopics(admin, wanted, existing);
-        hidden.update(admin, wanted, existing.keySet());
         if (started && patterns.role() != Role.AWAIT_HANDOVER) {
-            hidden.problem().ifPresentOrElse(workers::markWaiting, workers::markReady);
+            finder.problem().ifPresentOrElse(workers::markWaiting, workers::markReady);
         }
         warnOfCompaction(admin, wanted);
-        return Optional.of(started ? DISCOVERY_INTERVAL : ExecutorConsumer.BACKOFF);
+        return Optional.of(started ? finder.untilNextLook() : ExecutorConsumer.BACKOFF);
+    }
+
+    /** Asks for the group's members only if they may have changed. */
+    private void compareWithMembers(Admin admin) {
+        ExecutorConsumer consumer = workers.startedConsumer();
+        long rebalances = consumer == null ? 0 : consumer.rebalances();
+        boolean isSettled = consumer != null && consumer.health().isReady() && patterns.role() == Role.READ;
+        if (!isSettled || rebalances != comparedAtRebalance || nextComparison.isExpired()) {
+            patterns.compareWithMembers(admin);
+            comparedAtRebalance = rebalances;
+            nextComparison = Deadline.after(COMPARISON_INTERVAL);
+        }
+    }
+
+    /** The topics being consumed, and those that this executor would create again. */
+    private List<String> knownTopics() {
+        List<String> known = new ArrayList<>(topics);
+        if (config.topics().autoCreate()) {
+            new TopicCatalog(config.topicNames(), config.topics())
+                    .restorableTopics(subscription.name())
+                    .forEach(spec -> known.add(spec.name()));
+        }
+        return known;
     }
 
     /** The subscription reads on, because each pause would let compaction remove more. */
@@ -152,7 +181,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
                                 }));
     }
 
-    private void refreshTopics(Admin admin, SubscribedTopics wanted, Map<String, TopicListing> existing) {
+    private void refreshTopics(Admin admin, SubscribedTopics wanted, Map<String, Uuid> existing) {
         SubscriptionOffsets offsets = offsets(admin);
         if (topics.isEmpty()) {
             new OffsetCheckpoint(config, offsets.group()).restore(admin);
@@ -167,9 +196,9 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         List<String> all = new ArrayList<>(routed);
         all.add(redeliveryTopic);
         all.stream()
-                .map(existing::get)
-                .filter(Objects::nonNull)
-                .forEach(topic -> topicIdHashes.put(topic.name(), SubscriptionOffsets.topicIdHash(topic.topicId())));
+                .filter(existing::containsKey)
+                .forEach(topic -> topicIdHashes.put(
+                        topic, SubscriptionOffsets.topicIdHash(Objects.requireNonNull(existing.get(topic)))));
         if (started && all.equals(topics)) {
             return;
         }

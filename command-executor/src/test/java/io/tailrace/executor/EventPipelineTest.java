@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.topic.RecordedDestinations;
+import io.tailrace.broker.topic.RecordedDestinations.Destination;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.MissingConfig;
 import io.tailrace.contract.config.RouterConfig;
@@ -336,6 +338,24 @@ class EventPipelineTest {
             billing.await(later, "COMPLETED turn=2 attempts=0");
             assertThat(billing.shop.count("SELECT count(*) FROM tailrace.pause WHERE subscription = 'commands'"))
                     .isEqualTo(1);
+        }
+    }
+
+    /** The next listing of all topics is a minute away, so only the router's record can reveal the topic. */
+    @Test
+    @Tag("long")
+    void topicOfAPlaceholderIsFoundThroughItsRecord(Stack stack) throws Exception {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
+            billing.router = billing.routes(new Rule("shop.*", stack.namespace() + ".by-name.{name}"));
+            billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
+
+            String topic = stack.createTopic("by-name.shop.moved", 1);
+            new RecordedDestinations(billing.shop.config).write(Map.of(topic, new Destination("unused", 1, 1)));
+            UUID id = billing.sendTo(topic, "shop.moved");
+
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(40))
+                    .until(() -> billing.row(id).startsWith("COMPLETED"));
         }
     }
 

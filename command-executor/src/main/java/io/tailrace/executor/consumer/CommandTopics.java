@@ -2,7 +2,10 @@ package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.broker.topic.TopicSnapshot;
+import io.tailrace.broker.topic.TopicView;
 import io.tailrace.contract.config.TailraceConfig;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,12 +22,15 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 public final class CommandTopics {
 
     private final TailraceConfig config;
+    private final TopicView view;
     private final List<String> topics;
     private final DueCommandDecoder decoder;
     private final Map<String, String> topicIdHashes = new ConcurrentHashMap<>();
 
-    public CommandTopics(TailraceConfig config) {
+    /** @param view closed by the caller */
+    public CommandTopics(TailraceConfig config, TopicView view) {
         this.config = config;
+        this.view = view;
         this.topics = ExecutorConsumer.commandTopics(config);
         this.decoder = new DueCommandDecoder(config.topicNames(), config.ceSource(), 0);
     }
@@ -50,12 +56,18 @@ public final class CommandTopics {
         return new ConsumerSpec(group, () -> topics, decoder, topicIdHashes, clientIdSuffix, null);
     }
 
+    /** Returns the pause before the next {@link #refresh}. */
+    public Duration untilNextRefresh() {
+        return view.untilNextLook();
+    }
+
     /** Looks for recreated topics, and stores their loss. */
     public void refresh(Admin admin) {
         Map<String, String> found = new HashMap<>();
-        AdminCalls.describeExisting(admin, topics)
-                .forEach((topic, description) ->
-                        found.put(topic, SubscriptionOffsets.topicIdHash(description.topicId())));
+        TopicSnapshot snapshot = view.look(topics);
+        for (String topic : topics) {
+            snapshot.find(topic).ifPresent(each -> found.put(topic, SubscriptionOffsets.topicIdHash(each.topicId())));
+        }
         if (topicIdHashes.entrySet().containsAll(found.entrySet())) {
             return;
         }

@@ -9,6 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.topic.HiddenTopicReporter;
+import io.tailrace.broker.topic.TopicView;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscribedTopics;
@@ -88,12 +89,16 @@ class MissingRightsTest {
                 new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                 names,
                 List.of());
-        try (Admin admin = stack.admin()) {
+        try (Admin admin = stack.admin();
+                TopicView view = new TopicView(kafka(stack), Duration.ZERO)) {
             deny(admin, names.defaultDestination("sales"), AclOperation.DESCRIBE);
             HiddenTopicReporter hidden = new HiddenTopicReporter();
             assertThat(logOfTwoRuns(
                             HiddenTopicReporter.class,
-                            () -> hidden.report(admin, kafka(stack), "billing", wanted.literalNames(), Set.of())))
+                            () -> hidden.report(
+                                    kafka(stack),
+                                    "billing",
+                                    view.look(wanted.literalNames()).hidden())))
                     .containsOnlyOnce("--operation Read --topic " + names.defaultDestination("sales"))
                     .doesNotContain("stock");
         }

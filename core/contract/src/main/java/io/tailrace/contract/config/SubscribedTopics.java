@@ -87,11 +87,19 @@ public final class SubscribedTopics {
 
     /** The topics whose names do not depend on the event. */
     public List<String> literalNames() {
-        return destinations.stream()
-                .map(destination -> destination.topic().replaceAll("\\\\[QE]", ""))
+        return unquotedNames()
                 .filter(name -> name.matches(ANY_NAME) && contains(name))
                 .distinct()
                 .toList();
+    }
+
+    /** Whether the name of some topic depends on the event. */
+    public boolean hasWildcards() {
+        return unquotedNames().anyMatch(name -> !name.matches(ANY_NAME));
+    }
+
+    private Stream<String> unquotedNames() {
+        return destinations.stream().map(destination -> destination.topic().replaceAll("\\\\[QE]", ""));
     }
 
     /** Whether every subscribed event in the topic is also written to one of {@code others}, as during a migration. */

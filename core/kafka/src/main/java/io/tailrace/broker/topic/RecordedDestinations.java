@@ -1,6 +1,7 @@
 package io.tailrace.broker.topic;
 
 import io.tailrace.contract.config.TailraceConfig;
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -32,8 +33,17 @@ public record RecordedDestinations(TailraceConfig config) {
      * @throws org.apache.kafka.common.KafkaException if the operations topic cannot be read
      */
     public Map<String, Destination> read() {
+        return parse(new OperationsTopic(config).read(PREFIX));
+    }
+
+    /** Like {@link #read}, but may lack what other processes have written within the given time. */
+    public Map<String, Destination> readRecent(Duration maxAge) {
+        return parse(new OperationsTopic(config).readRecent(PREFIX, maxAge));
+    }
+
+    private static Map<String, Destination> parse(Map<String, String> entries) {
         Map<String, Destination> destinations = new TreeMap<>();
-        new OperationsTopic(config).read(PREFIX).forEach((topic, text) -> {
+        entries.forEach((topic, text) -> {
             String[] fields = text.split(" ", -1);
             destinations.put(
                     topic, new Destination(fields[0], Integer.parseInt(fields[1]), Integer.parseInt(fields[2])));
