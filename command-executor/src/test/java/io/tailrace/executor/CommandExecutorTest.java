@@ -1,11 +1,19 @@
 package io.tailrace.executor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.broker.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
@@ -42,6 +50,41 @@ class CommandExecutorTest {
             shop.awaitAllCommitted();
             assertThat(shop.allReplies()).isEmpty();
             assertThat(executor.health().state()).isEqualTo(Health.State.READY);
+        }
+    }
+
+    @Test
+    void adoptsTheNamespacesPartitionCountIfNoneIsStated(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            PartitionHistory.store(
+                    shop.config, StoredCount.ready(shop.config.topics().partitions()));
+            TailraceConfig omitting = ConfigReader.readOrThrow(Map.of(
+                    "namespace", stack.namespace(),
+                    "source",
+                            Map.of(
+                                    "port",
+                                    stack.postgres().port(),
+                                    "host",
+                                    "127.0.0.1",
+                                    "database",
+                                    stack.database(),
+                                    "user",
+                                    "postgres",
+                                    "sslmode",
+                                    "disable"),
+                    "kafka", Map.of("bootstrap-servers", stack.bootstrapServers()),
+                    "topics", Map.of("replication", 1, "raw-retention", "14d")));
+            assertThat(omitting.topics().partitions())
+                    .isNotEqualTo(shop.config.topics().partitions());
+            MeterRegistry metrics = new SimpleMeterRegistry();
+
+            shop.executor(omitting, metrics, EffectHandlers.succeeding("ship"));
+
+            await().atMost(ExecutorFixture.TIMEOUT)
+                    .until(() -> metrics.get(ExecutorMetrics.PREFIX + "partitions")
+                                    .gauge()
+                                    .value()
+                            > 0);
         }
     }
 

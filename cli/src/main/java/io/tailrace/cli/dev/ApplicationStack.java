@@ -1,6 +1,7 @@
 package io.tailrace.cli.dev;
 
 import io.tailrace.broker.topic.PipelineTopics;
+import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.runtime.GracefulShutdown;
@@ -103,7 +104,7 @@ public final class ApplicationStack {
         return EmbeddedBroker.builder()
                 // Kafka's default, on which the application's own listeners and producers may rely.
                 .setting("auto.create.topics.enable", "true")
-                .setting("num.partitions", Integer.toString(config.topics().partitions()));
+                .setting("num.partitions", Integer.toString(TopicDefaults.destinationPartitions(config)));
     }
 
     private static FileChannel openLockFile(Path data) {

@@ -1,5 +1,6 @@
 package io.tailrace.cli.movein;
 
+import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
@@ -51,7 +52,7 @@ record DeliveryOptions(long maxRecordBytes, List<String> problems, List<String> 
         DeliveryOptions result = new DeliveryOptions(requestBytes(options), new ArrayList<>(), new ArrayList<>());
         result.compareSize(options, config);
         result.compareCluster(options, config);
-        result.compareTopicCreation(options, config.topics());
+        result.compareTopicCreation(options, config);
         Stream.of(
                         "errors.tolerance",
                         "event.processing.failure.handling.mode",
@@ -125,7 +126,8 @@ record DeliveryOptions(long maxRecordBytes, List<String> problems, List<String> 
         }
     }
 
-    private void compareTopicCreation(ConnectorOptions options, TopicsConfig topics) {
+    private void compareTopicCreation(ConnectorOptions options, TailraceConfig config) {
+        TopicsConfig topics = config.topics();
         List<String> rules = options.keys().stream()
                 .filter(key -> key.startsWith("topic.creation.") && !key.equals("topic.creation.enable"))
                 .toList();
@@ -138,7 +140,7 @@ record DeliveryOptions(long maxRecordBytes, List<String> problems, List<String> 
         } else {
             notes.add("a new topic gets %d partitions, %d replicas and %d days of retention, in place of %s"
                     .formatted(
-                            topics.partitions(),
+                            TopicDefaults.destinationPartitions(config),
                             topics.replication(),
                             topics.rawRetention().toDays(),
                             creates ? String.join(", ", rules) : "the brokers' defaults"));

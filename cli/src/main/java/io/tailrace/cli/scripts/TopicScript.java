@@ -18,7 +18,7 @@ public final class TopicScript {
 
     /** @param subscriptions all names, also of those that only an application declares */
     public static String of(TailraceConfig config, List<String> subscriptions) {
-        TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
+        TopicCatalog catalog = new TopicCatalog(config);
         List<TopicSpec> created = new ArrayList<>(RawCompression.fit(catalog.all(subscriptions), config.kafka()));
         created.add(new HistoryTopic(config).spec());
         List<TopicSpec> routersOwn = new ArrayList<>(RouterTopology.changelogs(config));

@@ -61,7 +61,7 @@ class TailraceServiceTest {
                         stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers()));
         ConfigOption file = ConfigOption.of(path);
         TailraceService service = new TailraceService(file.read(), Set.of(PartType.EXECUTOR), HandlerJars.NONE, file);
-        Logger log = (Logger) LoggerFactory.getLogger("io.tailrace.runtime");
+        Logger log = (Logger) LoggerFactory.getLogger("io.tailrace");
         ListAppender<ILoggingEvent> events = new ListAppender<>();
         events.start();
         log.addAppender(events);

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.search.Search;
 import io.tailrace.broker.history.Activity;
 import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.record.PauseKind;
@@ -279,5 +280,14 @@ public final class ExecutorMetrics extends HandlerMetrics {
                     .tags(commonTags.and(tags))
                     .register(registry);
         }
+    }
+
+    /** Removes the gauges of an executor that is being replaced, which would keep reporting its last values. */
+    public static void removeGauges(MeterRegistry registry, String source) {
+        Search.in(registry)
+                .name(name -> name.startsWith(PREFIX))
+                .tag("source", source)
+                .gauges()
+                .forEach(registry::remove);
     }
 }

@@ -2,8 +2,10 @@ package io.tailrace.connect;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tailrace.broker.topic.FittedPart;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.IneffectiveSettings;
 import io.tailrace.contract.config.KafkaConfig;
@@ -40,7 +42,7 @@ public final class CaptureTask extends SourceTask {
     /** Connect can pause or stop a task only between polls. */
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
-    private record Capture(CdcEngine engine, TransactionHandover handover, Thread starter) {}
+    private record Capture(Part engine, TransactionHandover handover, Thread starter) {}
 
     private @Nullable TaskMonitoring monitoring;
     private @Nullable Capture capture;
@@ -74,7 +76,11 @@ public final class CaptureTask extends SourceTask {
         EngineHooks hooks = new EngineHooks(
                 () -> {}, BatchListener.NONE, Optional.of(new TaskProducer(producer, config.kafka(), handover)));
         IneffectiveSettings.find(config, Set.of()).forEach(warning -> LOG.warn("The setting {}", warning));
-        CdcEngine engine = new CdcEngine(config, metrics, Clock.systemUTC(), hooks);
+        Part engine = FittedPart.of(config, fitted -> {
+            // The registry would keep the gauges of an engine that this one replaces.
+            metrics.clear();
+            return new CdcEngine(fitted, metrics, Clock.systemUTC(), hooks);
+        });
         if (config.http().enabled()) {
             monitoring = new TaskMonitoring(config.http(), metrics::scrape, engine);
         }
@@ -82,7 +88,7 @@ public final class CaptureTask extends SourceTask {
         capture = new Capture(engine, handover, Daemons.start("tailrace-start-" + config.slot(), () -> start(engine)));
     }
 
-    private void start(CdcEngine engine) {
+    private void start(Part engine) {
         try {
             engine.start();
         } catch (RuntimeException | Error e) {

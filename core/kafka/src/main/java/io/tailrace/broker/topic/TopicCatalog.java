@@ -1,6 +1,7 @@
 package io.tailrace.broker.topic;
 
 import io.tailrace.broker.topic.TopicSpec.Cleanup;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Topics;
 import java.util.ArrayList;
@@ -18,11 +19,20 @@ import java.util.stream.Stream;
  *
  * <p>The {@code subscriptions} parameters must not include {@code commands}.
  */
-public record TopicCatalog(Topics topics, TopicsConfig config) {
+public record TopicCatalog(Topics topics, TopicsConfig config, int destinationPartitions) {
 
     public TopicCatalog {
         Objects.requireNonNull(topics, "topics");
         Objects.requireNonNull(config, "config");
+    }
+
+    /** Gives destinations the count of the other topics, as a stated {@code topics.partitions} does. */
+    public TopicCatalog(Topics topics, TopicsConfig config) {
+        this(topics, config, config.partitions());
+    }
+
+    public TopicCatalog(TailraceConfig config) {
+        this(config.topicNames(), config.topics(), TopicDefaults.destinationPartitions(config));
     }
 
     /** Returns the topics that the engine writes, and the operations topic. */
@@ -83,7 +93,14 @@ public record TopicCatalog(Topics topics, TopicsConfig config) {
     public TopicSpec destination(String topic) {
         return topic.equals(topics.auditFeed())
                 ? auditFeed()
-                : retentionSpec(topic, config.rawRetention().toMillis(), config.maxMessageBytes());
+                : new TopicSpec(
+                        topic,
+                        destinationPartitions,
+                        config.replication(),
+                        config.minInsyncReplicas(),
+                        Cleanup.DELETE,
+                        config.rawRetention().toMillis(),
+                        config.maxMessageBytes());
     }
 
     /** The topic of captured outbox rows. */

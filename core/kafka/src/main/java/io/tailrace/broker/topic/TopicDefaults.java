@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
@@ -23,7 +22,6 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.RetriableException;
-import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +33,19 @@ public final class TopicDefaults {
     private static final Logger LOG = LoggerFactory.getLogger(TopicDefaults.class);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
 
+    /** The default of {@code topics.partitions} up to release 0.4. */
+    private static final int EARLIER_DEFAULT = 12;
+
+    /** A destination's count limits its consumers, and raising it later reorders their keys. */
+    private static final int DESTINATION_PARTITIONS = 12;
+
     private TopicDefaults() {}
+
+    /** Returns the partition count of a new destination. */
+    public static int destinationPartitions(TailraceConfig config) {
+        int count = config.topics().partitions();
+        return config.stated().omitsTopics("partitions") ? Math.max(DESTINATION_PARTITIONS, count) : count;
+    }
 
     /** Whether the cluster can make a difference to this configuration. */
     public static boolean dependOnCluster(TailraceConfig config) {
@@ -85,30 +95,18 @@ public final class TopicDefaults {
     private static Optional<Integer> existingCount(Admin admin, TailraceConfig config) {
         Topics names = config.topicNames();
         Set<String> visible = AdminCalls.await(admin.listTopics().names());
-        if (!visible.contains(names.operations())) {
-            return Optional.empty();
-        }
+        Optional<StoredCount> stored = visible.contains(names.operations())
+                ? PartitionHistory.readIfAllowed(config).stored()
+                : Optional.empty();
         List<String> keyed = Stream.of(
                         names.rawEvents(), names.rawCommands(), names.commands(), names.retry(Topics.COMMANDS))
                 .filter(visible::contains)
                 .toList();
-        try {
-            return PartitionHistory.read(config)
-                    .stored()
-                    .map(StoredCount::count)
-                    .or(() -> {
-                        // No router has stored it yet. Counts that differ, or exceed the default, may have been raised.
-                        Set<Integer> counts = AdminCalls.describeExisting(admin, keyed).values().stream()
-                                .map(topic -> topic.partitions().size())
-                                .collect(Collectors.toSet());
-                        return counts.stream()
-                                .filter(count -> counts.size() == 1
-                                        && count < config.topics().partitions())
-                                .findAny();
-                    });
-        } catch (TopicAuthorizationException e) {
-            return Optional.empty();
-        }
+        // Without a stored count, partitions beyond the smallest topic's or beyond any default were probably added.
+        return stored.map(StoredCount::count)
+                .or(() -> AdminCalls.describeExisting(admin, keyed).values().stream()
+                        .map(topic -> Math.min(topic.partitions().size(), EARLIER_DEFAULT))
+                        .min(Integer::compare));
     }
 
     /** Kafka lists only running brokers, so a cluster that is starting or partly down needs the further checks. */

@@ -26,6 +26,11 @@ class TopicDefaultsTest {
         assertThat(fit(config(stack, servers, Map.of()))).containsExactly(12, 1, 1);
         assertThat(stack.topics()).isEmpty();
 
+        stack.createTopic("raw.events", 20);
+        assertThat(fit(config(stack, servers, Map.of())))
+                .as("no default was higher")
+                .containsExactly(12, 1, 1);
+
         stack.createTopic("operations", 1);
         stack.createTopic("commands", 4);
         assertThat(fit(config(stack, servers, Map.of("replication", 1)))).containsExactly(4, 1, 1);
@@ -38,6 +43,21 @@ class TopicDefaultsTest {
         assertThat(fit(config(stack, servers, Map.of("min-insync-replicas", 2))))
                 .as("added partitions do not count")
                 .containsExactly(2, 3, 2);
+    }
+
+    @Test
+    void destinationsGetTheStatedCountOrAtLeastTwelve(Stack stack) {
+        TailraceConfig omitted = config(stack, stack.bootstrapServers(), Map.of());
+        stack.createTopic("commands", 2);
+
+        TopicCatalog fitted = new TopicCatalog(TopicDefaults.fitted(omitted));
+        assertThat(fitted.destination("orders").partitions()).isEqualTo(12);
+        assertThat(fitted.destination(omitted.topicNames().auditFeed()).partitions())
+                .isEqualTo(2);
+        assertThat(new TopicCatalog(config(stack, stack.bootstrapServers(), Map.of("partitions", 2)))
+                        .destination("orders")
+                        .partitions())
+                .isEqualTo(2);
     }
 
     @Test

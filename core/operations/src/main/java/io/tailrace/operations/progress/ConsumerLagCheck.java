@@ -8,6 +8,7 @@ import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -92,8 +93,9 @@ public final class ConsumerLagCheck {
      */
     private LagResult check(Admin admin, ConsumerGroup reader, long instantMs) {
         Map<TopicPartition, Long> target = targetOffsets(admin, reader.topics(), instantMs);
-        target.keySet()
-                .removeIf(partition -> partition.partition() >= config.topics().partitions());
+        // The configuration of an upkeep that an application has built itself is not fitted to the namespace.
+        int used = PartitionHistory.readIfAllowed(config).count();
+        target.keySet().removeIf(partition -> partition.partition() >= used);
         GroupProgress progress = GroupProgress.read(admin, reader.group());
         Map<TopicPartition, List<Long>> unfinishedOffsets = new HashMap<>();
         for (Map.Entry<TopicPartition, Long> each : target.entrySet()) {

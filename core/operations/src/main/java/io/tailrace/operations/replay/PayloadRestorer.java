@@ -3,6 +3,7 @@ package io.tailrace.operations.replay;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ContractsConfig;
@@ -322,7 +323,7 @@ final class PayloadRestorer implements AutoCloseable {
      * empty string.
      */
     private String checkTopicSizes(String channel) {
-        TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
+        TopicCatalog catalog = new TopicCatalog(TopicDefaults.fitted(config));
         try (Admin admin = KafkaClients.admin(config.kafka())) {
             new TopicProvisioner(admin, config.kafka().bootstrapServers(), false)
                     .ensure(List.of(), List.of(catalog.retry(channel), catalog.deadLetters(channel)));

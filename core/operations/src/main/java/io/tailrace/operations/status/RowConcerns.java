@@ -95,7 +95,7 @@ final class RowConcerns {
                 .listing(keys, RowConcerns::keyLine)
                 .run(
                         topic.matches("\\w[\\w.-]*")
-                                ? new TopicCatalog(config.topicNames(), config.topics())
+                                ? new TopicCatalog(config)
                                         .destination(topic)
                                         .createCommand(config.kafka().bootstrapServers())
                                 : "");

@@ -3,14 +3,15 @@ package io.tailrace.runtime.parts;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.topic.FittedPart;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.engine.EngineMetrics;
-import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.DeclaredSettings;
+import io.tailrace.executor.ExecutorPart;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.schedule.DeclaredSchedules;
@@ -63,12 +64,11 @@ public enum PartType {
     }
 
     private static Part executor(TailraceConfig singleSource, Handlers handlers, MeterRegistry metrics, Clock clock) {
-        removeGauges(
-                metrics, ExecutorMetrics.PREFIX, "source", singleSource.source().name());
+        ExecutorMetrics.removeGauges(metrics, singleSource.source().name());
         removeGauges(
                 metrics, UpkeepMetrics.PREFIX, "source", singleSource.source().name());
         return new ExecutorWithUpkeep(
-                new CommandExecutor(singleSource, handlers, metrics, clock), new Upkeep(singleSource, metrics, clock));
+                new ExecutorPart(singleSource, handlers, metrics, clock), new Upkeep(singleSource, metrics, clock));
     }
 
     /**

@@ -149,7 +149,6 @@ final class ConnectCluster implements AutoCloseable {
                 .put("tailrace.source.database", stack.database())
                 .put("tailrace.source.user", "postgres")
                 .put("tailrace.kafka.bootstrap-servers", stack.bootstrapServers())
-                .put("tailrace.topics.partitions", "3")
                 .put("tailrace.engine.heartbeat-interval", "500ms")
                 .put("tailrace.http.port", Integer.toString(metricsPort));
         return request;

@@ -70,8 +70,9 @@ class ConnectTest {
         cluster.addWorker();
         cluster.addWorker();
         app = TestApplication.create(stack);
+        // The connector states no count, and must adopt this one.
         pipeline = TestPipeline.migrated(
-                stack, settings -> settings.route("shop.*").route("sample.*"));
+                stack, settings -> settings.route("shop.*").route("sample.*").with("topics.partitions", "2"));
         // Without the trigger the rows of a COPY share an LSN, as in the WAL of release 0.1.0.
         stack.execute("ALTER TABLE " + TestApplication.EVENTS + " DISABLE TRIGGER fill_event");
         routed = TopicCollector.of(

@@ -59,7 +59,7 @@ class BackgroundWorkRulesTest {
             entry("router.OutboxRouter", "completes a start that found Kafka unreachable"),
             entry("operations.replay.job.ReplayJobs", "runs each job to its end"),
             entry("executor.WaitingPayloads", "tries a sample of the waiting commands once"),
-            entry("executor.CommandExecutor", "closes the channels in parallel"),
+            entry("executor.ExecutorPart", "closes the channels in parallel"),
             entry("runtime.parts.MultiSourcePart", "starts and closes the sources in parallel"),
             entry("operations.search.TableSearch", "scans the tables in parallel"),
             entry("cli.demo.DemoShop", "writes orders in parallel"),

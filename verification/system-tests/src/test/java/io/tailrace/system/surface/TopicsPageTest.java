@@ -39,7 +39,7 @@ class TopicsPageTest {
 
     @Test
     void givesSettingsOfEveryTopic() {
-        TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
+        TopicCatalog catalog = new TopicCatalog(config);
         List<TopicSpec> topics = new ArrayList<>(catalog.all(List.of("<subscription>")));
         topics.add(catalog.destination(config.topicNames().defaultDestination("<first segment>")));
         topics.add(catalog.destination(config.topicNames().inboundEvents()));

@@ -1,6 +1,7 @@
-package io.tailrace.runtime.parts;
+package io.tailrace.broker.topic;
 
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <p>If Kafka is down, the part starts with the defaults, so that its other checks and its health work as usual. It is
  * replaced if they turn out not to fit. It cannot have begun by then, because it refuses such settings itself.
  */
-final class FittedPart implements Part {
+public final class FittedPart implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(FittedPart.class);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
     private static final AtomicBoolean WARNED_OF_ONE_COPY = new AtomicBoolean();
@@ -39,6 +40,7 @@ final class FittedPart implements Part {
 
     // Written under this lock, because close and reload may race with the replacement.
     private volatile Part part;
+    private TopicsConfig inUse;
     private @Nullable RouterConfig reloaded;
     private volatile boolean closed;
 
@@ -50,13 +52,14 @@ final class FittedPart implements Part {
     private FittedPart(TailraceConfig config, Function<TailraceConfig, Part> factory) {
         this.config = config;
         this.factory = factory;
+        this.inUse = config.topics();
         this.part = factory.apply(config);
         this.retries =
                 BackgroundLoop.every("tailrace-" + part.name() + "-fit", RETRY_INTERVAL, this::retry, this::fail);
     }
 
     /** @param factory creates an unstarted part */
-    static Part of(TailraceConfig config, Function<TailraceConfig, Part> factory) {
+    public static Part of(TailraceConfig config, Function<TailraceConfig, Part> factory) {
         return TopicDefaults.dependOnCluster(config) ? new FittedPart(config, factory) : factory.apply(config);
     }
 
@@ -67,15 +70,21 @@ final class FittedPart implements Part {
 
     @Override
     public void start() {
+        // Fitting and the part then share their logins.
+        Shared<SharedKafka> clients = SharedKafka.hold(config.kafka());
+        try (clients) {
+            fitAndStart();
+        }
+    }
+
+    private void fitAndStart() {
         Optional<TopicsConfig> fitted = TopicDefaults.fit(config);
         fitted.ifPresent(this::replace);
         try {
             part.start();
         } catch (StartRefused refused) {
             // Kafka may have come up meanwhile, or another process may have created the topics.
-            if (TopicDefaults.fit(config)
-                    .filter(now -> !fitted.equals(Optional.of(now)) && replace(now))
-                    .isEmpty()) {
+            if (TopicDefaults.fit(config).filter(this::replace).isEmpty()) {
                 throw refused;
             }
             part.start();
@@ -116,7 +125,7 @@ final class FittedPart implements Part {
 
     /** Returns whether there is a new part, which the caller must start. */
     private synchronized boolean replace(TopicsConfig topics) {
-        if (closed || topics.equals(config.topics())) {
+        if (closed || topics.equals(inUse)) {
             return false;
         }
         if (topics.replication() != config.topics().replication() && !WARNED_OF_ONE_COPY.getAndSet(true)) {
@@ -137,6 +146,7 @@ final class FittedPart implements Part {
         if (part.health().state() != State.NEW) {
             part.close();
         }
+        inUse = topics;
         part = factory.apply(fitted.with(Objects.requireNonNullElse(reloaded, config.router())));
         return true;
     }
