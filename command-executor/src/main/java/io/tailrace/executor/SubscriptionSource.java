@@ -6,6 +6,7 @@ import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicRisks;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.ExecutorConfig;
@@ -173,6 +174,9 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         new TopicCatalog(config.topicNames(), config.topics())
                 .restorableTopics(subscription.name()).stream()
                         .filter(spec -> !existing.contains(spec.name()))
+                        // A first router that a quota refuses deletes only the dead letter topics that it created.
+                        .filter(spec -> spec.cleanup() == TopicSpec.Cleanup.DELETE
+                                || PartitionHistory.read(config).stored().isPresent())
                         .forEach(spec -> provisioner
                                 .createAsync(spec, CREATE_TIMEOUT)
                                 .exceptionally(error -> {

@@ -299,7 +299,7 @@ public final class OutboxRouter implements Part {
     }
 
     private void startComponents(Admin admin, ReloadableRoutes routes, RouterOffsetInitializer firstOffsets) {
-        TopicCatalog catalog = new TopicCatalog(topics, config.topics());
+        TopicCatalog catalog = new TopicCatalog(config);
         ChannelStates channels = firstOffsets.channelStates();
         MonitoredTopics watched = new MonitoredTopics(
                 catalog.routerOutputTopics(List.of()),
@@ -383,11 +383,7 @@ public final class OutboxRouter implements Part {
 
     private void ensureTopics(Admin admin, List<TopicSpec> specs, List<TopicSpec> verifiedOnly) {
         new PartitionCountCheck(admin, config)
-                .ensureTopics(
-                        keeper(admin),
-                        specs,
-                        Stream.concat(verifiedOnly.stream(), RouterTopology.changelogs(config).stream())
-                                .toList());
+                .ensureTopics(keeper(admin), specs, verifiedOnly, RouterTopology.changelogs(config));
     }
 
     private TopicProvisioner keeper(Admin admin) {

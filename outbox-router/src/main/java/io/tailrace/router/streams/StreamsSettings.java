@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Properties;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
-import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.streams.StreamsConfig;
 
 /**
@@ -43,9 +42,6 @@ public final class StreamsSettings {
 
     /** The maximum time until the group leader discovers a new subscription's topic. */
     private static final int METADATA_MAX_AGE_MILLIS = 5_000;
-
-    /** Local stores are reusable for half of this time; see {@link RouterStateDirectory}. */
-    private static final long TOMBSTONE_RETENTION_MILLIS = Duration.ofDays(7).toMillis();
 
     private static final long MIN_BUFFER_BYTES = 32L << 20;
 
@@ -95,7 +91,6 @@ public final class StreamsSettings {
         changelog
                 .settingsToCreate()
                 .forEach((setting, value) -> settings.put(StreamsConfig.topicPrefix(setting), value));
-        settings.put(StreamsConfig.topicPrefix(TopicConfig.DELETE_RETENTION_MS_CONFIG), TOMBSTONE_RETENTION_MILLIS);
         return settings;
     }
 

@@ -132,7 +132,7 @@ public final class RouterTopology {
                         topics.partitions(),
                         topics.replication(),
                         topics.minInsyncReplicas(),
-                        TopicSpec.Cleanup.COMPACT,
+                        TopicSpec.Cleanup.CHANGELOG,
                         TopicSpec.FOREVER,
                         topics.maxRequestBytes()))
                 .toList();

@@ -9,6 +9,7 @@ import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -31,28 +32,59 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
      * @throws StartRefused also if the namespace is not {@linkplain PartitionHistory#requireReady ready}
      */
     public void ensureTopics(TopicProvisioner provisioner, List<TopicSpec> specs, List<TopicSpec> verifyOnly) {
-        List<TopicSpec> keyed = Stream.concat(specs.stream(), verifyOnly.stream())
-                .filter(spec -> !spec.allowsMorePartitions())
-                .toList();
-        Map<String, TopicSpec.ActualTopic> found = provisioner.describe(keyed);
+        ensureTopics(provisioner, specs, verifyOnly, List.of());
+    }
+
+    /**
+     * Like the other method, for the router.
+     *
+     * @param changelogs created here at the first start, because Kafka Streams would meet a refusal only after the count is
+     *     stored. Later they are only verified.
+     */
+    public void ensureTopics(
+            TopicProvisioner provisioner,
+            List<TopicSpec> specs,
+            List<TopicSpec> verifyOnly,
+            List<TopicSpec> changelogs) {
+        List<TopicSpec> all =
+                Stream.of(specs, verifyOnly, changelogs).flatMap(List::stream).toList();
+        Map<String, TopicSpec.ActualTopic> found = provisioner.describe(
+                all.stream().filter(spec -> !spec.allowsMorePartitions()).toList());
         IntSummaryStatistics counts = found.values().stream()
                 .mapToInt(TopicSpec.ActualTopic::partitions)
                 .summaryStatistics();
         int configured = config.topics().partitions();
         boolean hasAdded = counts.getMax() > configured;
-        Optional<Integer> original = originalCount(counts.getMin());
+        Optional<StoredCount> stored =
+                PartitionHistory.readIfAllowed(config).requireReady().stored();
+        FirstStart first = new FirstStart(admin, config);
         // The provisioner reports a topic that has too few partitions.
         if (hasAdded || counts.getMin() >= configured) {
-            original.ifPresent(this::requireConfigured);
+            stored.map(StoredCount::count)
+                    .or(() -> unstoredCount(counts.getMin(), () -> mayLower(first, all)))
+                    .ifPresent(this::requireConfigured);
         }
         if (hasAdded) {
             requireEmpty(found.keySet());
         }
-        provisioner.ensure(
-                RawCompression.fit(specs, config.kafka(), found).stream()
-                        .map(TopicSpec::allowingMorePartitions)
-                        .toList(),
-                verifyOnly.stream().map(TopicSpec::allowingMorePartitions).toList());
+        List<TopicSpec> wanted = allowingMore(RawCompression.fit(specs, config.kafka(), found));
+        if (stored.isPresent() || changelogs.isEmpty()) {
+            provisioner.ensure(wanted, allowingMore(all.subList(specs.size(), all.size())));
+            return;
+        }
+        if (hasAdded) {
+            first.requireNoExecutorWithMorePartitions();
+        }
+        first.ensureTopics(provisioner, wanted, allowingMore(verifyOnly), allowingMore(changelogs));
+    }
+
+    /** A default yields to existing topics, because they may have been created for this namespace by hand. */
+    private boolean mayLower(FirstStart first, List<TopicSpec> specs) {
+        return !config.stated().omitsTopics("partitions") && first.isUnused(specs);
+    }
+
+    private static List<TopicSpec> allowingMore(List<TopicSpec> specs) {
+        return specs.stream().map(TopicSpec::allowingMorePartitions).toList();
     }
 
     /**
@@ -78,19 +110,16 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
     }
 
     /**
-     * Returns the stored count or, because release 0.1.0 stored none, the count of the smallest topic. Empty if the
-     * user may not read the topics, as with an engine that may only write the operations topic.
+     * Returns the count of the smallest topic, because release 0.1.0 stored none. Empty if that is only the surplus of a
+     * refused start, or if the user may not describe the topics, as with an engine.
      */
-    private Optional<Integer> originalCount(int smallest) {
+    private Optional<Integer> unstoredCount(int smallest, BooleanSupplier mayLower) {
         List<String> commands = List.of(config.topicNames().commands());
         try {
-            return PartitionHistory.read(config)
-                    .requireReady()
-                    .stored()
-                    .map(StoredCount::count)
-                    .or(() -> AdminCalls.describeExisting(admin, commands).values().stream()
-                            .map(topic -> Math.min(smallest, topic.partitions().size()))
-                            .findAny());
+            return AdminCalls.describeExisting(admin, commands).values().stream()
+                    .map(topic -> Math.min(smallest, topic.partitions().size()))
+                    .filter(count -> count <= config.topics().partitions() || !mayLower.getAsBoolean())
+                    .findAny();
         } catch (TopicAuthorizationException e) {
             return Optional.empty();
         }

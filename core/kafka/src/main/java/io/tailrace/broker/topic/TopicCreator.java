@@ -167,7 +167,7 @@ final class TopicCreator {
         }
     }
 
-    private static boolean isPolicyError(Throwable error) {
+    static boolean isPolicyError(Throwable error) {
         return FailureKinds.causes(error).anyMatch(cause -> POLICY_ERRORS.contains(cause.getClass()));
     }
 

@@ -19,8 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -88,24 +91,37 @@ public final class TopicProvisioner {
      * @param verifyOnly verified only if they exist
      */
     public void ensure(Collection<TopicSpec> specs, Collection<TopicSpec> verifyOnly) {
-        List<TopicSpec> all = new ArrayList<>(specs);
-        all.addAll(verifyOnly);
+        List<TopicSpec> missing = findMissing(specs, verifyOnly, List.of());
+        if (!missing.isEmpty()) {
+            requireCreatable(missing);
+            create(missing, name -> {});
+        }
+    }
+
+    /**
+     * Verifies the existing topics, and returns those to create. It comes first, so that a refused start leaves no topic
+     * with the settings that were refused.
+     *
+     * @param alwaysCreated whatever {@code topics.auto-create} says
+     */
+    List<TopicSpec> findMissing(
+            Collection<TopicSpec> specs, Collection<TopicSpec> verifyOnly, Collection<TopicSpec> alwaysCreated) {
+        List<TopicSpec> all = Stream.of(specs, verifyOnly, alwaysCreated)
+                .flatMap(Collection::stream)
+                .toList();
         Map<String, TopicSpec.ActualTopic> found = describe(all);
-        List<TopicSpec> missing =
-                specs.stream().filter(spec -> !found.containsKey(spec.name())).toList();
-        if (!missing.isEmpty() && !autoCreate) {
-            throw new StartRefused(missing.stream()
+        Predicate<TopicSpec> isMissing = spec -> !found.containsKey(spec.name());
+        if (!autoCreate && specs.stream().anyMatch(isMissing)) {
+            throw new StartRefused(specs.stream()
+                    .filter(isMissing)
                     .map(spec -> "topic %s is missing and topics.auto-create is off. Create it with: %s"
                             .formatted(spec.name(), spec.createCommand(bootstrapServers)))
                     .toList());
         }
-        // Comes first, so that a refused start leaves no topic with the settings that were refused.
         requireMatching(all, found);
-        if (!missing.isEmpty()) {
-            requireCreatable(missing);
-            create(missing);
-            requireMatching(missing, awaitMetadata(missing));
-        }
+        return Stream.concat(specs.stream(), alwaysCreated.stream())
+                .filter(isMissing)
+                .toList();
     }
 
     private void requireMatching(List<TopicSpec> all, Map<String, TopicSpec.ActualTopic> found) {
@@ -193,10 +209,10 @@ public final class TopicProvisioner {
     }
 
     /** Kafka creates each topic of a request on its own, so a dry run must find those that it would refuse. */
-    private void requireCreatable(List<TopicSpec> missing) {
-        Map<String, KafkaFuture<Void>> results = admin.createTopics(
-                        missing.stream().map(TopicSpec::toNewTopic).toList(),
-                        new CreateTopicsOptions().validateOnly(true).retryOnQuotaViolation(false))
+    void requireCreatable(List<TopicSpec> missing) {
+        Map<String, KafkaFuture<Void>> results = new TopicCreator(
+                        admin, new CreateTopicsOptions().validateOnly(true).retryOnQuotaViolation(false))
+                .create(missing.stream().map(TopicSpec::toNewTopic).toList())
                 .values();
         Set<String> refused = new LinkedHashSet<>();
         for (TopicSpec spec : missing) {
@@ -208,7 +224,8 @@ public final class TopicProvisioner {
                 // A multi-catch would compile to a superclass that these do not share in older clients.
                 if (error instanceof AuthorizationException
                         || error instanceof InvalidReplicationFactorException
-                        || error instanceof InvalidTopicException) {
+                        || error instanceof InvalidTopicException
+                        || TopicCreator.isPolicyError(error)) {
                     refused.add(creationRefusal(spec, error));
                 } else {
                     LOG.debug("The creation of topic {} must deal with an objection", spec.name(), error);
@@ -228,7 +245,11 @@ public final class TopicProvisioner {
                         .formatted(spec.name(), error.getMessage(), grantAdvice(error, "Create", spec.name()));
     }
 
-    private void create(List<TopicSpec> missing) {
+    /** @param onCreated gets the name of each topic that this call has created, also if it then throws */
+    void create(List<TopicSpec> missing, Consumer<String> onCreated) {
+        if (missing.isEmpty()) {
+            return;
+        }
         Map<String, KafkaFuture<Void>> results = new TopicCreator(admin, new CreateTopicsOptions())
                 .create(missing.stream().map(TopicSpec::toNewTopic).toList())
                 .values();
@@ -237,6 +258,7 @@ public final class TopicProvisioner {
             try {
                 AdminCalls.await(Objects.requireNonNull(results.get(spec.name())));
                 logCreated(spec);
+                onCreated.accept(spec.name());
             } catch (TopicExistsException e) {
                 // The topic is verified afterwards like any other.
                 LOG.debug("Topic {} was created concurrently by another part", spec.name(), e);
@@ -251,6 +273,7 @@ public final class TopicProvisioner {
         if (!refused.isEmpty()) {
             throw new StartRefused(refused);
         }
+        requireMatching(missing, awaitMetadata(missing));
     }
 
     /**

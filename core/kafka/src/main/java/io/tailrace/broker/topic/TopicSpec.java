@@ -41,6 +41,9 @@ public record TopicSpec(
      */
     public static final long COMPACTION_LAG_MS = 604_800_000;
 
+    /** Seven days. A router reuses its local stores for half of this time. */
+    public static final long TOMBSTONE_RETENTION_MS = 604_800_000;
+
     /** The cleanup policy of a topic. */
     public enum Cleanup {
         /** Deletes records that are older than the retention. */
@@ -48,7 +51,9 @@ public record TopicSpec(
         /** Keeps the latest record of each key. */
         COMPACT("compact"),
         /** Compacts after {@link #COMPACTION_LAG_MS}. An existing topic without that delay is accepted. */
-        COMPACT_DELAYED("compact");
+        COMPACT_DELAYED("compact"),
+        /** Compacts the changelog of a state store, and keeps tombstones for {@link #TOMBSTONE_RETENTION_MS}. */
+        CHANGELOG("compact");
 
         private final String policy;
 
@@ -135,6 +140,11 @@ public record TopicSpec(
         }
         if (cleanup == Cleanup.COMPACT_DELAYED) {
             settings.put(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG, Long.toString(COMPACTION_LAG_MS));
+        }
+        if (cleanup == Cleanup.CHANGELOG) {
+            settings.put(TopicConfig.DELETE_RETENTION_MS_CONFIG, Long.toString(TOMBSTONE_RETENTION_MS));
+            // As Kafka Streams creates a changelog.
+            settings.put(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, "CreateTime");
         }
         return settings;
     }
@@ -240,6 +250,11 @@ public record TopicSpec(
             case TopicConfig.MAX_MESSAGE_BYTES_CONFIG -> ", or lower topics.max-message-bytes";
             case TopicConfig.RETENTION_MS_CONFIG ->
                 required.equals(Long.toString(FOREVER)) ? "" : ", or lower topics.raw-retention";
+            case TopicConfig.CLEANUP_POLICY_CONFIG ->
+                required.equals(Cleanup.COMPACT.policy())
+                        ? ". If the cluster limits its compacted partitions, raise that limit, or lower topics.partitions"
+                                + " unless a router has already run"
+                        : "";
             default -> "";
         };
     }

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerTestConfigs;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.topic.PartitionHistory.EarlierCount;
 import io.tailrace.broker.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.config.KafkaConfig;
@@ -14,7 +17,10 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the stored partition count overrules topics and configuration that agree with each other. */
@@ -33,6 +39,26 @@ class PartitionCountCheckTest {
             assertThatThrownBy(
                             () -> new PartitionCountCheck(admin, raised).ensureTopics(provisioner, topics, List.of()))
                     .hasMessageContaining("Set topics.partitions to 1");
+        }
+    }
+
+    @Test
+    void acceptsALowerCountOnlyUntilARouterHasWritten(Stack stack) {
+        KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
+        TailraceConfig first = BrokerTestConfigs.of(stack.namespace(), kafka, 2);
+        TailraceConfig lowered = BrokerTestConfigs.of(stack.namespace(), kafka, 1);
+        try (Admin admin = stack.admin();
+                Producer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
+            TopicProvisioner provisioner = new TopicProvisioner(admin, stack.bootstrapServers(), true);
+            Consumer<TailraceConfig> start = config -> new PartitionCountCheck(admin, config)
+                    .ensureTopics(provisioner, new TopicCatalog(config).executorTopics(List.of()), List.of());
+            start.accept(first);
+            start.accept(lowered);
+
+            AdminCalls.await(
+                    producer.send(new ProducerRecord<>(first.topicNames().commands(), 0, null, null)));
+
+            assertThatThrownBy(() -> start.accept(lowered)).hasMessageContaining("Set topics.partitions to 2");
         }
     }
 
