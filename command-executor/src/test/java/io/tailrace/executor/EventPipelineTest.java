@@ -341,6 +341,32 @@ class EventPipelineTest {
         }
     }
 
+    /** Both channels send their replies through one producer. */
+    @Test
+    @Tag("long")
+    void refusedRepliesOfASubscriptionHoldUpNoCommand(Stack stack) throws Exception {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
+            ExecutorFixture shop = billing.shop;
+            SimpleMeterRegistry registry = new SimpleMeterRegistry();
+            CommandExecutor executor = shop.executor(
+                    shop.config.subscribing(List.of(new SubscriptionConfig(BILLING, List.of("shop.*")))),
+                    registry,
+                    Handlers.builder()
+                            .add(EventHandler.of(BILLING, "*", Object.class, (payload, event) -> Result.failure("no")))
+                            .add(EffectHandlers.handler("ship", command -> Result.failure("no")))
+                            .build());
+            shop.awaitUntil(() -> executor.health().isReady());
+            String retry = shop.config.topicNames().retry(BILLING);
+            stack.forbidWrites(retry);
+            shop.awaitUntil(() -> {
+                billing.sendTo(billing.topic, "shop.moved");
+                return ExecutorFixture.count(registry, "tailrace.executor.replies.failed", "subscription", BILLING) > 0;
+            });
+
+            assertThat(shop.repliesTo(shop.sendDue("ship", "o-1"), 1).get(0)).containsEntry("tailrace-kind", "failed");
+        }
+    }
+
     /** The next listing of all topics is a minute away, so only the router's record can reveal the topic. */
     @Test
     @Tag("long")
