@@ -1,7 +1,6 @@
 package io.tailrace.router;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
@@ -309,8 +308,8 @@ public final class OutboxRouter implements Part {
                 config.kafka());
         RouterGroupMembership membership = new RouterGroupMembership(admin, config);
         // Use a separate client: a topic creation quota throttles the whole connection.
-        Admin creationAdmin = register(
-                KafkaClients.admin(ClientSettings.admin(config.kafka())), each -> each.close(Duration.ofSeconds(1)));
+        Admin creationAdmin =
+                register(SharedKafka.separateAdmin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
         register(
                 new ChannelTopicMonitor(admin, config, keeper(creationAdmin), channels, metrics).start(),
                 BackgroundLoop::close);

@@ -70,7 +70,11 @@ public record RouterClientSupplier(
 
     @Override
     public Admin getAdmin(Map<String, Object> settings) {
-        return StreamsAdmin.create(settings, config.topics().partitions());
+        boolean hasOwnSettings = config.kafka().properties().keySet().stream()
+                .anyMatch(name -> name.startsWith(StreamsConfig.ADMIN_CLIENT_PREFIX));
+        return StreamsAdmin.of(
+                hasOwnSettings ? KafkaClients.admin(settings) : KafkaClients.admin(config.kafka()),
+                config.topics().partitions());
     }
 
     @Override

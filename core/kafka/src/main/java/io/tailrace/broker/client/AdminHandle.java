@@ -8,7 +8,6 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import org.apache.kafka.clients.admin.AbstractOptions;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
@@ -55,18 +54,25 @@ final class AdminHandle implements InvocationHandler {
             share.close(Collections.min(List.of((Duration) arguments[0], MAX_CLOSE_TIMEOUT)));
             return null;
         }
-        if (share.isReleased()) {
-            throw new KafkaException("the admin client is closed");
-        }
         for (Object argument : arguments) {
-            if (timeoutMillis > 0 && argument instanceof AbstractOptions<?> options && options.timeoutMs() == null) {
-                options.timeoutMs(timeoutMillis);
+            if (argument instanceof AbstractOptions<?> options) {
+                prepareCall(options);
             }
         }
         try {
-            return method.invoke(Objects.requireNonNull(share.get().currentAdmin()), arguments);
+            return method.invoke(share.get().admin(), arguments);
         } catch (InvocationTargetException e) {
             throw e.getTargetException();
+        }
+    }
+
+    /** Only the methods with options reach a broker. Kafka Streams calls the others, about metrics, also after the close. */
+    private void prepareCall(AbstractOptions<?> options) {
+        if (share.isReleased()) {
+            throw new KafkaException("the admin client is closed");
+        }
+        if (timeoutMillis > 0 && options.timeoutMs() == null) {
+            options.timeoutMs(timeoutMillis);
         }
     }
 }

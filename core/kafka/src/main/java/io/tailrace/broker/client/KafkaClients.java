@@ -34,7 +34,7 @@ public final class KafkaClients {
 
     /** Returns a handle of the process's {@linkplain SharedKafka shared} client, or a new client if no part runs. */
     public static Admin admin(KafkaConfig kafka) {
-        return SharedKafka.admin(kafka).orElseGet(() -> admin(ClientSettings.admin(kafka)));
+        return SharedKafka.sharedAdmin(kafka).orElseGet(() -> admin(ClientSettings.admin(kafka)));
     }
 
     /** Creates a client that is not shared. */

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,7 @@ public final class SharedKafka {
     // Written under this lock.
     private volatile @Nullable Admin admin;
     private Map<String, String> adminProperties = Map.of();
+    private boolean isClosed;
 
     private SharedKafka(KafkaConfig kafka) {
         this.kafka = kafka;
@@ -96,7 +98,7 @@ public final class SharedKafka {
     }
 
     /** Returns a handle of the shared admin client; empty if nothing holds the clients. */
-    static Optional<Admin> admin(KafkaConfig kafka) {
+    static Optional<Admin> sharedAdmin(KafkaConfig kafka) {
         return ifHeld(kafka).map(share -> {
             try {
                 share.get().openAdmin();
@@ -108,23 +110,33 @@ public final class SharedKafka {
         });
     }
 
-    /** Replaces the client after a secret's file has changed, because a user's login plug-in may not read it again. */
-    private synchronized void openAdmin() {
-        Map<String, String> properties = kafka.currentProperties();
-        Admin old = admin;
-        if (old == null || !properties.equals(adminProperties)) {
-            admin = withoutLeaderCache(KafkaClients.admin(ClientSettings.admin(kafka)));
-            adminProperties = properties;
-            if (old != null) {
-                Daemons.start("tailrace-admin-close", () -> old.close(ClientSettings.PATIENCE));
-            }
-        }
+    /** Returns an admin client that is not shared, and that connects only at its first call. */
+    public static Admin separateAdmin(KafkaConfig kafka) {
+        return AdminHandle.of(Shared.acquire(new Object(), () -> new SharedKafka(kafka), SharedKafka::close), kafka);
     }
 
-    /** Null only before the first handle. */
-    @Nullable
-    Admin currentAdmin() {
-        return admin;
+    Admin admin() {
+        Admin open = admin;
+        return open == null ? openAdmin() : open;
+    }
+
+    /** Replaces the client after a secret's file has changed, because a user's login plug-in may not read it again. */
+    private synchronized Admin openAdmin() {
+        if (isClosed) {
+            throw new KafkaException("the admin client is closed");
+        }
+        Map<String, String> properties = kafka.currentProperties();
+        Admin old = admin;
+        if (old != null && properties.equals(adminProperties)) {
+            return old;
+        }
+        Admin opened = withoutLeaderCache(KafkaClients.admin(ClientSettings.admin(kafka)));
+        admin = opened;
+        adminProperties = properties;
+        if (old != null) {
+            Daemons.start("tailrace-admin-close", () -> old.close(ClientSettings.PATIENCE));
+        }
+        return opened;
     }
 
     /**
@@ -166,6 +178,9 @@ public final class SharedKafka {
     }
 
     private void close(Duration timeout) {
+        synchronized (this) {
+            isClosed = true;
+        }
         try {
             attachments.values().forEach(Attachment::close);
         } finally {

@@ -1,11 +1,9 @@
 package io.tailrace.broker.topic;
 
-import io.tailrace.broker.client.KafkaClients;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsResult;
@@ -13,17 +11,16 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 
 /**
- * Creates an admin client for Kafka Streams that omits changelog settings which the cluster rejects, and hides added
+ * Wraps an admin client for Kafka Streams, so that it omits changelog settings which the cluster rejects, and hides added
  * partitions.
  */
 public final class StreamsAdmin {
 
     private StreamsAdmin() {}
 
-    /** Creates the client. It reports at most the given number of partitions for each topic. */
+    /** The result closes the client, and reports at most the given number of partitions for each topic. */
     @SuppressWarnings("unchecked") // the first parameter of createTopics
-    public static Admin create(Map<String, Object> settings, int partitions) {
-        Admin admin = KafkaClients.admin(settings);
+    public static Admin of(Admin admin, int partitions) {
         return (Admin) Proxy.newProxyInstance(
                 Admin.class.getClassLoader(), new Class<?>[] {Admin.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("createTopics") && arguments.length == 1) {

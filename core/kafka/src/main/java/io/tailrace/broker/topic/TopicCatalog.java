@@ -152,9 +152,9 @@ public record TopicCatalog(Topics topics, TopicsConfig config, int destinationPa
                 .allowingMorePartitions();
     }
 
-    /** The topic of operator actions and internal state, such as offset checkpoints. */
+    /** The topic of operator actions and internal state, such as offset checkpoints. Every start reads it. */
     public TopicSpec operations() {
-        return compactedSpec(topics.operations(), Cleanup.COMPACT, 1, config.maxMessageBytes())
+        return compactedSpec(topics.operations(), Cleanup.COMPACT_SOON, 1, config.maxMessageBytes())
                 .allowingMorePartitions();
     }
 

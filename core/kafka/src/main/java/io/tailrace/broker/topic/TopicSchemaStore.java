@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a registry's answers in the operations topic, under {@code schema/<key>}. Holds no connection. Thread-safe.
+ * Keeps a registry's answers in the operations topic, under {@code schema/<key>}. Thread-safe.
  *
  * <p>It reads all entries at once and remembers them. Putting an unchanged text costs nothing, so a caller repeats a
  * put to make up for one that failed.
@@ -25,7 +25,7 @@ public final class TopicSchemaStore implements SchemaStore {
 
     private static final String PREFIX = "schema/";
 
-    /** Other processes write too, but each read scans the whole topic. */
+    /** Other processes write too, but each read asks Kafka. */
     private static final Duration READ_INTERVAL = Duration.ofSeconds(30);
 
     private final OperationsTopic topic;

@@ -44,12 +44,17 @@ public record TopicSpec(
     /** Seven days. A router reuses its local stores for half of this time. */
     public static final long TOMBSTONE_RETENTION_MS = 604_800_000;
 
+    /** Four hours. Kafka never compacts the newest segment, which lasts a week by default. */
+    public static final long SHORT_SEGMENT_MS = 14_400_000;
+
     /** The cleanup policy of a topic. */
     public enum Cleanup {
         /** Deletes records that are older than the retention. */
         DELETE("delete"),
         /** Keeps the latest record of each key. */
         COMPACT("compact"),
+        /** Compacts within {@link #SHORT_SEGMENT_MS}. An existing topic with longer segments is accepted. */
+        COMPACT_SOON("compact"),
         /** Compacts after {@link #COMPACTION_LAG_MS}. An existing topic without that delay is accepted. */
         COMPACT_DELAYED("compact"),
         /** Compacts the changelog of a state store, and keeps tombstones for {@link #TOMBSTONE_RETENTION_MS}. */
@@ -137,6 +142,9 @@ public record TopicSpec(
             settings.put(
                     TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
                     Integer.toString(maxMessageBytes + TopicsConfig.OVERHEAD_BYTES));
+        }
+        if (cleanup == Cleanup.COMPACT_SOON) {
+            settings.put(TopicConfig.SEGMENT_MS_CONFIG, Long.toString(SHORT_SEGMENT_MS));
         }
         if (cleanup == Cleanup.COMPACT_DELAYED) {
             settings.put(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG, Long.toString(COMPACTION_LAG_MS));

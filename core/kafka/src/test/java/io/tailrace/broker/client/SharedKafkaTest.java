@@ -159,6 +159,21 @@ class SharedKafkaTest {
     }
 
     @Test
+    void operationsTopicGetsShortSegmentsUnlessItHasItsOwn(Stack stack) {
+        String old = stack.createTopic("old", 1);
+        String tuned = stack.createTopic("tuned", 1, Map.of("segment.ms", "86400000"));
+        try (Admin admin = stack.admin()) {
+            new OperationsTopic(counted(stack), tuned).shortenSegments(admin);
+            new OperationsTopic(counted(stack), old).shortenSegments(admin);
+
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(AdminCalls.topicSetting(admin, old, "segment.ms"))
+                            .contains(14_400_000L));
+            assertThat(AdminCalls.topicSetting(admin, tuned, "segment.ms")).contains(86_400_000L);
+        }
+    }
+
+    @Test
     void dueWatcherUsesAnotherWatchersAnswer(Stack stack) {
         String first = stack.createTopic("first", 1);
         String second = stack.createTopic("second", 1);
