@@ -2,6 +2,7 @@ package io.tailrace.cli.verbs;
 
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.SubscriberCheck;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
 import java.sql.Connection;
@@ -59,9 +60,11 @@ final class SchemaSteps {
 
     /** Returns advice on the steps that a migrated schema still lacks. */
     static List<String> notices(Connection connection, TableNames tables) throws SQLException {
-        return Stream.concat(
+        return Stream.of(
                         Schema.leanTablesNotice(connection, tables).stream(),
-                        Schema.messageNotice(connection, tables).stream())
+                        Schema.messageNotice(connection, tables).stream(),
+                        SubscriberCheck.notices(connection, tables).stream())
+                .flatMap(notices -> notices)
                 .toList();
     }
 }

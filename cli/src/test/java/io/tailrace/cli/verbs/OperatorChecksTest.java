@@ -62,6 +62,27 @@ class OperatorChecksTest {
     }
 
     @Test
+    void dbCheckNamesWhatWouldStopASubscriber(Stack stack) throws Exception {
+        configure(stack, 0);
+        run("db", "migrate");
+        stack.execute(
+                "CREATE PUBLICATION everything FOR ALL TABLES",
+                "CREATE PUBLICATION inserts FOR TABLE tailrace.outbox WITH (publish = 'insert')",
+                "CREATE PUBLICATION listed FOR TABLE tailrace.outbox");
+        String fix = "ALTER PUBLICATION listed ADD TABLE \"tailrace\".\"subscriber_signal\"";
+
+        CliResult check = run("db", "check");
+        assertThat(check.exitCode()).isZero();
+        assertThat(check.err()).containsOnlyOnce("PostgreSQL subscriber").contains(fix);
+
+        stack.execute(fix, "ALTER TABLE tailrace.internal_command REPLICA IDENTITY FULL");
+        assertThat(run("db", "check").err())
+                .containsOnlyOnce("PostgreSQL subscriber")
+                .contains("publication everything", "internal_command", "Run tailrace db migrate");
+        assertThat(run("db", "migrate").err()).doesNotContain("PostgreSQL subscriber");
+    }
+
+    @Test
     void takenPortIsRefusedBeforeAnyPartStarts(Stack stack) throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             configure(stack, taken.getLocalPort());

@@ -84,6 +84,7 @@ final class LeanTables {
                 SchemaJdbc.run(connection, "SET LOCAL tailrace.lean_table = " + SqlTemplate.literal(table));
                 SchemaJdbc.run(connection, SqlTemplate.of(tables).fill(Migration.LEAN_TABLES.text()));
                 Triggers.repair(connection, tables);
+                SchemaJdbc.run(connection, "SELECT " + tables.qualified("set_replica_identity") + "()");
             });
         }
         return true;

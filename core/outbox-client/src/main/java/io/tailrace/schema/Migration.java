@@ -55,6 +55,9 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     private static final Migration DEDUP_RESERVATIONS =
             versioned(22, "dedup_reservations", Scope.ALL, "dedup_reservation");
 
+    private static final Migration SUBSCRIBER_SIGNAL =
+            versioned(22, "subscriber_signal", Scope.ALL, "subscriber_signal");
+
     /** The repeatable files that an existing schema gets only with a later version. */
     private static final Map<String, Migration> INTRODUCED_BY = Map.of(
             "R__schedules",
@@ -73,6 +76,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             CANCEL_REQUESTS,
             "R__dedup_keys",
             DEDUP_RESERVATIONS,
+            "R__subscribers",
+            SUBSCRIBER_SIGNAL,
             "R__triggers",
             LEAN_TABLES);
 
@@ -113,6 +118,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(22, "erased_events", Scope.INBOX, "erased_event"),
             versioned(22, "inbound_records", Scope.ALL, "inbound_record"),
             versioned(22, "data_origin", Scope.ALL, "data_origin"),
+            SUBSCRIBER_SIGNAL,
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
@@ -128,6 +134,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("schedules", Scope.ALL),
             repeatable("schedule_runs", Scope.ALL),
             repeatable("emit", Scope.ALL),
+            repeatable("subscribers", Scope.ALL),
             repeatable("inserts", Scope.ALL),
             repeatable("triggers", Scope.ALL),
             repeatable("inbox_deletions", Scope.ALL));

@@ -153,6 +153,7 @@ final class Migrator {
     /** Each step is a transaction under the migration lock, and rechecks whether another migration has already done it. */
     private void runSteps(Grants grants) throws SQLException {
         applyMissingFiles();
+        changes.addAll(SubscriberKeys.dropUnused(connection, tables, lock));
         requireNoDifferences(compareShape(), "the tables do not match this release");
         if (scope == Scope.ALL) {
             setReplicaIdentity();

@@ -16,6 +16,9 @@ final class SchemaComparison {
 
     private static final String MIGRATE = "run tailrace db migrate";
 
+    private static final String SUBSCRIBER_KEY =
+            ". If logical replication has added it, tailrace db migrate drops it once the subscription is gone";
+
     /** The optional index for {@code ON CONFLICT (id)}; see {@code docs/use/inserts.md}. */
     private static final SchemaShape.Element UNIQUE_EVENT_ID =
             new SchemaShape.Element("outbox", "unique index", "btree (id)");
@@ -156,7 +159,8 @@ final class SchemaComparison {
                     element.kind() + " " + element.name(),
                     Difference.ABSENT,
                     actualValue,
-                    "drop the index or constraint, because it can reject rows");
+                    "drop the index or constraint, because it can reject rows"
+                            + (element.name().startsWith("PRIMARY KEY (id") ? SUBSCRIBER_KEY : ""));
         }
     }
 

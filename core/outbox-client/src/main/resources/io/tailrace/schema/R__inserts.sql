@@ -1,4 +1,4 @@
--- The trigger functions and the replica identity of the captured tables. Locks a table only if its identity is missing.
+-- The trigger functions and the replica identity of the captured tables. Locks a table only if set_replica_identity changes it.
 
 -- A role that may read the outbox needs no further grant. Other roles see no row.
 CREATE OR REPLACE VIEW ${schema}.event_insert_time WITH (security_barrier) AS
@@ -243,16 +243,20 @@ $sql$;
 -- tool publishes their changes with a row filter, which may need any column.
 -- The identity is set before a publication needs it, or cancel_command would fail in applications' transactions until then. An event
 -- trigger could cover new partitions, but only a superuser can create one.
+-- Exactly the tables with FULL get the trigger of R__subscribers.sql. A partition does not inherit a statement trigger either.
 -- Locks: each changed table, exclusively.
 CREATE OR REPLACE FUNCTION ${schema}.set_replica_identity() RETURNS SETOF text
     LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' AS $sql$
 DECLARE
     name text;
+    change text;
+    captured oid[] := ARRAY(SELECT c.oid FROM pg_class c
+        WHERE c.oid IN (SELECT t.relid FROM pg_partition_tree(${outbox_text}) t
+                UNION VALUES (${outbox_text}::regclass), (${command_text}::regclass))
+            AND c.relkind IN ('r', 'p') AND pg_has_role(c.relowner, 'USAGE'));
 BEGIN
     FOR name IN SELECT c.oid::regclass::text FROM pg_class c
-            WHERE c.oid IN (SELECT t.relid FROM pg_partition_tree(${outbox_text}) t
-                    UNION VALUES (${outbox_text}::regclass), (${command_text}::regclass))
-                AND c.relkind IN ('r', 'p') AND pg_has_role(c.relowner, 'USAGE')
+            WHERE c.oid = ANY (captured)
                 AND (c.relreplident IN ('d', 'n') OR c.relreplident = 'i' AND (
                     NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisreplident)
                     OR EXISTS (SELECT FROM pg_publication_rel r JOIN pg_publication p ON p.oid = r.prpubid
@@ -261,6 +265,15 @@ BEGIN
     LOOP
         EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', name);
         RETURN NEXT name;
+    END LOOP;
+    FOR change IN SELECT format(CASE c.relreplident
+                WHEN 'f' THEN 'CREATE OR REPLACE TRIGGER tailrace_signal BEFORE UPDATE OR DELETE ON %s EXECUTE FUNCTION %I.signal_subscribers()'
+                ELSE 'DROP TRIGGER tailrace_signal ON %s' END, c.oid::regclass, ${schema_text})
+            FROM pg_class c LEFT JOIN pg_trigger t ON t.tgrelid = c.oid AND t.tgname = 'tailrace_signal'
+            WHERE c.oid = ANY (captured) AND (c.relreplident = 'f') <> coalesce(t.tgenabled IN ('O', 'A'), false)
+            ORDER BY c.relispartition, c.oid
+    LOOP
+        EXECUTE change;
     END LOOP;
 END
 $sql$;

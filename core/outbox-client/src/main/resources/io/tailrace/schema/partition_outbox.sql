@@ -61,6 +61,7 @@ BEGIN
     END LOOP;
     ALTER TABLE ${outbox} REPLICA IDENTITY FULL;
     ALTER TABLE ${outbox_default} REPLICA IDENTITY FULL;
+    PERFORM ${schema}.set_replica_identity();
     FOR granted IN
         SELECT attname, privilege_type, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS role
         FROM pg_catalog.pg_attribute, pg_catalog.aclexplode(attacl)

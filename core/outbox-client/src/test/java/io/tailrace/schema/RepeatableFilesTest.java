@@ -24,7 +24,7 @@ class RepeatableFilesTest {
             "3234c25e6291",
             "706848ff30a1",
             "ebda943db86a",
-            "ca3a632d7ca1");
+            "1b4cf8415936");
 
     @Test
     void changedFileRequiresNewRevision() {

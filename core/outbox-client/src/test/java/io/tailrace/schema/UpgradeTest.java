@@ -264,7 +264,7 @@ class UpgradeTest {
         }
     }
 
-    private static void installRelease(Connection connection, Scope scope, int version) throws Exception {
+    static void installRelease(Connection connection, Scope scope, int version) throws Exception {
         if (version > FIRST_RELEASE) {
             SchemaJdbc.run(connection, readReleasedFile(version, scope.name()));
             return;

@@ -16,6 +16,7 @@ import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.SubscriberCheck;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -112,6 +113,7 @@ final class RetentionJob {
      */
     boolean runTurn(Connection connection, Duration length) throws SQLException {
         scanner.beginTurn(length);
+        step("subscribers", () -> warnOfSubscribers(connection));
         if (!retention.dead().isZero()) {
             step("expire " + Topics.EVENTS, () -> expire(Topics.EVENTS));
             step("expire " + Topics.COMMANDS, () -> expireCommands(connection));
@@ -144,6 +146,13 @@ final class RetentionJob {
             if (!scanner.isTurnOver()) {
                 ended.add(name);
             }
+        }
+    }
+
+    /** The pass goes on, because PostgreSQL does not tell who reads a publication, and most readers need no key. */
+    private void warnOfSubscribers(Connection connection) throws SQLException {
+        for (String notice : SubscriberCheck.notices(connection, tables)) {
+            LOG.warn("Logical replication is at risk, because {}: source={}", notice, source());
         }
     }
 

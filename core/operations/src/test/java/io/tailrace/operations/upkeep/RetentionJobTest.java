@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RedactConfig;
@@ -38,6 +41,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Tests which rows and dead letters retention deletes. */
 @RealParts
@@ -107,6 +111,23 @@ class RetentionJobTest {
                             && counter("purged.rows", "table", "internal_command") == 2
                             && counter("purged.rows", "table", "inbound_record") == 1
                             && counter("purged.rows", "table", "delivery") == 1);
+        }
+    }
+
+    @Test
+    void warnsOfAPublicationWhoseSubscriberAPurgeWouldStop() throws Exception {
+        stack.execute("CREATE PUBLICATION listed FOR TABLE tailrace.outbox");
+        TailraceConfig keeping = tables.config.with(new RetentionConfig(Duration.ZERO, Duration.ZERO, NEVER));
+        Logger logger = (Logger) LoggerFactory.getLogger(RetentionJob.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try (Upkeep upkeep = startRetention(keeping)) {
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(List.copyOf(log.list))
+                            .anyMatch(line -> line.getFormattedMessage().contains("ALTER PUBLICATION listed ADD")));
+        } finally {
+            logger.detachAppender(log);
         }
     }
 
