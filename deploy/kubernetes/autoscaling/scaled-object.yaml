@@ -9,8 +9,9 @@ spec:
     name: tailrace-executor
   # Never 0: only running executors report lateness, and they also run the upkeep.
   minReplicaCount: 2
-  # At most topics.partitions. Each executor opens up to 20 database connections by default, and more for subscriptions.
-  maxReplicaCount: 6
+  # At most topics.partitions, which is 3 by default.
+  # Each executor opens up to 20 database connections by default, and more for subscriptions.
+  maxReplicaCount: 3
   advanced:
     horizontalPodAutoscalerConfig:
       # Each change rebalances the consumer group.

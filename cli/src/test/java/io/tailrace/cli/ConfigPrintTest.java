@@ -142,6 +142,17 @@ class ConfigPrintTest {
     }
 
     @Test
+    void newNamespaceIsSmallButItsDestinationsAreNot() throws IOException {
+        String config = route("sales.*", "topic", "orders");
+
+        assertThat(print(config, "topics", "--subscription", "a", "--subscription", "b", "--subscription", "c")
+                        .out())
+                .startsWith("# Namespace shop has 27 topics, with 83 partitions")
+                .contains("--topic orders --partitions 12", "--topic shop.audit-feed --partitions 3")
+                .contains("For an existing one, state its count");
+    }
+
+    @Test
     void referenceShowsTheTotalsOfTheDefaults() throws IOException {
         String totals = print(SHOP, "topics").out().lines().limit(2).collect(Collectors.joining("\n"));
 

@@ -41,7 +41,7 @@ class ConfigShowTest {
                 .contains(
                         "namespace: shop",
                         "http.port: 9464  # default",
-                        "topics.partitions: auto  # default: 12, unless the namespace exists with another count",
+                        "topics.partitions: auto  # default: 3, unless the namespace exists with another count",
                         "executor.workers: 7  # placeholder",
                         "engine.poll-interval: auto  # default: adapts to the load",
                         "subscriptions.mails.events: sales.*, billing.*");
@@ -53,7 +53,7 @@ class ConfigShowTest {
     @Test
     void jsonHasTheValueThatAppliesAndTheLineThatStatesIt() throws IOException {
         assertThat(show("json", MINIMAL).replaceAll("\\s*\n\\s*|(?<=\") (?=:)|(?<=\":) |(?<=\" :) ", ""))
-                .contains("\"topics.partitions\",\"value\":\"12\",\"from\":\"default\",\"note\":\"auto: 12, unless")
+                .contains("\"topics.partitions\",\"value\":\"3\",\"from\":\"default\",\"note\":\"auto: 3, unless")
                 .contains("tailrace.yml, line 3");
     }
 

@@ -37,7 +37,12 @@ public final class TopicScript {
 
         StringBuilder script = new StringBuilder("# Namespace %s has %s, with %s.\n"
                 .formatted(config.namespace(), Plural.of(all.size(), "topic"), size(all)));
-        script.append(unknown).append(Shell.preamble(config)).append('\n');
+        script.append(unknown);
+        if (config.stated().omitsTopics("partitions")) {
+            script.append(
+                    "# This is for a new namespace. For an existing one, state its count in topics.partitions.\n");
+        }
+        script.append(Shell.preamble(config)).append('\n');
         created.forEach(
                 topic -> script.append(topic.createCommand(Shell.CONNECTION)).append(" --if-not-exists\n"));
         script.append("\n# The router always creates these itself:\n");

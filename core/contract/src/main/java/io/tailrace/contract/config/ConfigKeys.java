@@ -154,10 +154,10 @@ public final class ConfigKeys {
     static final ConfigKey<Integer> PARTITIONS = add(ConfigKey.of(
                     "topics.partitions",
                     ValueType.NUMBER.between(1, 1000),
-                    12,
+                    3,
                     "The number of partitions of the topics that carry rows. Routers and executors share their work"
-                            + " by partition, so it limits how many of them can be busy. It cannot be changed later, because"
-                            + " keys would move and lose their order.")
+                            + " by partition, so it limits how many of them can be busy. Only `tailrace topics grow` can"
+                            + " raise it later. New destinations get the stated number, or else at least 12.")
             .unless("the namespace exists with another count"));
     static final ConfigKey<Integer> REPLICATION = add(ConfigKey.of(
                     "topics.replication",

@@ -135,7 +135,7 @@ class ConfigValuesTest {
 
     @Test
     void topicsDefaults() {
-        assertThat(DEFAULTS.topics()).isEqualTo(new TopicsConfig(12, 3, 2, true, 1 << 20, Duration.ofDays(30)));
+        assertThat(DEFAULTS.topics()).isEqualTo(new TopicsConfig(3, 3, 2, true, 1 << 20, Duration.ofDays(30)));
     }
 
     @Test

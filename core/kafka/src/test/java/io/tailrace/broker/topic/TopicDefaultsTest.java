@@ -23,7 +23,7 @@ class TopicDefaultsTest {
     @Test
     void fitsOnlyOmittedKeys(Stack stack) {
         String servers = stack.bootstrapServers();
-        assertThat(fit(config(stack, servers, Map.of()))).containsExactly(12, 1, 1);
+        assertThat(fit(config(stack, servers, Map.of()))).containsExactly(3, 1, 1);
         assertThat(stack.topics()).isEmpty();
 
         stack.createTopic("raw.events", 20);
@@ -72,7 +72,7 @@ class TopicDefaultsTest {
                         .until(() -> admin.describeCluster().nodes().get().size() == 1);
             }
 
-            assertThat(fit(config)).containsExactly(12, 3, 2);
+            assertThat(fit(config)).containsExactly(3, 3, 2);
         }
     }
 

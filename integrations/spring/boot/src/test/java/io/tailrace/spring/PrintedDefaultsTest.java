@@ -145,7 +145,7 @@ class PrintedDefaultsTest {
     void autoYieldsToAVariableAndTakesAwayTheFilesValue() throws IOException {
         application(Map.of(
                         "executor", Map.of("workers", "auto", "stop-timeout", "${TAILRACE_TEST_UNSET:-auto}"),
-                        "topics", Map.of("partitions", "3", "history", "false")))
+                        "topics", Map.of("partitions", "5", "history", "false")))
                 .withInitializer(context -> context.getEnvironment()
                         .getPropertySources()
                         .addFirst(new SystemEnvironmentPropertySource(
@@ -160,7 +160,7 @@ class PrintedDefaultsTest {
                         .contains(
                                 "executor.workers=2 (spring: environment variable TAILRACE_EXECUTOR_WORKERS)",
                                 "executor.stop-timeout=23000ms (spring: spring.lifecycle.timeout-per-shutdown-phase)",
-                                "topics.partitions=12 (default)",
+                                "topics.partitions=3 (default)",
                                 "topics.history=false (file: %s, line 1)".formatted(directory.resolve("tailrace.yml")),
                                 "retention.done=1h30m (spring: test)",
                                 "source.host=db.invalid (spring: the DataSource)",

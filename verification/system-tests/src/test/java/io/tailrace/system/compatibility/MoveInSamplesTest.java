@@ -28,7 +28,7 @@ class MoveInSamplesTest {
         Files.writeString(connector, Files.readString(connector).replaceAll("topic\\.creation.*\n", ""));
         String slot = debezium.slot("outbox");
         try (TestPipeline pipeline = TestPipeline.migrated(
-                stack, settings -> settings.with("topics.partitions", "12").with("topics.replication", "3"))) {
+                stack, settings -> settings.without("topics.partitions").with("topics.replication", "3"))) {
             stack.execute(
                     "CREATE PUBLICATION dbz_publication FOR TABLE outbox",
                     "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(slot));

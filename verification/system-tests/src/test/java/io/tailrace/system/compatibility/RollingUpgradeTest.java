@@ -3,6 +3,8 @@ package io.tailrace.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.broker.topic.PartitionHistory.StoredCount;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.ChildPart;
@@ -24,6 +26,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,13 +83,55 @@ class RollingUpgradeTest {
         }
     }
 
+    /** Neither release states a partition count, and their defaults differ. */
+    @Test
+    @Tag("long")
+    void releaseJoinsANewNamespaceButNotAGrowingOne(Stack stack) throws Exception {
+        TestApplication app = TestApplication.create(stack);
+        Path release = Path.of(releaseClassPath()
+                + File.pathSeparator
+                + BillingHandler.writeServiceFile(directory.resolve("handlers")));
+        try (TestPipeline pipeline =
+                TestPipeline.migrated(stack, each -> settings(each).without("topics.partitions"))) {
+            pipeline.start(PipelineStage.ROUTER).stop(PipelineStage.ROUTER);
+            assertThat(PartitionHistory.read(pipeline.config()).stored()).contains(StoredCount.ready(3));
+            runRelease(app, pipeline, release, 1);
+
+            PartitionHistory.store(pipeline.config(), StoredCount.growing(3, 6));
+            ChildPart refused = pipeline.startAllInChild(release);
+            assertThat(refused.awaitExit()).isNotZero();
+            assertThat(refused.console()).contains("growing 3 6");
+            PartitionHistory.store(pipeline.config(), StoredCount.ready(3));
+
+            RecordedInstallationTest.assertOnceAndInOrder(app, stack.bootstrapServers(), pipeline.destination("shop"));
+        }
+    }
+
+    /** Runs all parts of the release until they have handled one more event and command of each key. */
+    private static void runRelease(TestApplication app, TestPipeline pipeline, Path release, int n)
+            throws SQLException {
+        ChildPart child = pipeline.startAllInChild(release);
+        child.awaitReady();
+        insertRows(app, n);
+        RecordedInstallationTest.awaitAllDone(app);
+        child.stop();
+    }
+
+    /** Some of the commands need a retry. */
+    private static void insertRows(TestApplication app, int n) throws SQLException {
+        for (int key = 0; key < KEYS; key++) {
+            app.insertEvent("shop.order", "event-" + key, n);
+            app.insertCommand("command-" + key, "{\"n\":" + n + ",\"fail\":" + key % 2 + "}");
+        }
+    }
+
     private static PipelineSettings settings(PipelineSettings settings) {
         return settings.route("shop.*")
                 .subscription(BillingHandler.BILLING, "shop.order")
                 .sessionTimeout(Duration.ofSeconds(2));
     }
 
-    /** Replaces a running part with another version and commits rows while it starts. Some of the rows need a retry. */
+    /** Replaces a running part with another version and commits rows while it starts. */
     private static final class PartReplacer {
         private final TestApplication app;
         private final TestPipeline pipeline;
@@ -99,11 +144,7 @@ class RollingUpgradeTest {
 
         void replace(PipelineStage stage, Path classes) throws SQLException {
             ChildPart child = pipeline.startChild(stage, classes);
-            n++;
-            for (int key = 0; key < KEYS; key++) {
-                app.insertEvent("shop.order", "event-" + key, n);
-                app.insertCommand("command-" + key, "{\"n\":" + n + ",\"fail\":" + key % 2 + "}");
-            }
+            insertRows(app, ++n);
             child.awaitReady();
         }
     }

@@ -77,8 +77,8 @@ class FootprintTest {
     @Test
     void hasFewPartitions() {
         try (Admin admin = stack.admin()) {
-            assertThat(service.partitions(admin, "")).isEqualTo(281);
-            assertThat(service.partitions(admin, "compact")).isEqualTo(111);
+            assertThat(service.partitions(admin, "")).isEqualTo(83);
+            assertThat(service.partitions(admin, "compact")).isEqualTo(30);
         }
     }
 
