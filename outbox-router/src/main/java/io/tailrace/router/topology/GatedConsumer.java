@@ -1,6 +1,5 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.Throttling;
 import io.tailrace.broker.client.Throttling.Traffic;
 import io.tailrace.contract.Deadline;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * consumer then only maintains its group membership. It also pauses the partitions that {@link SubscriptionIntake}
  * holds, and all of them while the {@link OutputLimit} awaits a rebalance. Not thread-safe.
  */
-final class GatedConsumer extends KafkaClients.ByteConsumer {
+final class GatedConsumer extends StreamsConsumer {
 
     private static final Logger LOG = LoggerFactory.getLogger(GatedConsumer.class);
 

@@ -133,7 +133,7 @@ public record RouterClientSupplier(
 
     @Override
     public Consumer<byte[], byte[]> getRestoreConsumer(Map<String, Object> settings) {
-        return KafkaClients.consumer(settings);
+        return new StreamsConsumer(settings);
     }
 
     @Override

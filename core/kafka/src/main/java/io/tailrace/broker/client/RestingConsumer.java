@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This needs private fields of Kafka's client. With a client that lacks them, all fetches are short. Not thread-safe.
  */
-public final class RestingConsumer extends KafkaClients.ByteConsumer {
+public class RestingConsumer extends KafkaClients.ByteConsumer {
 
     private static final Logger LOG = LoggerFactory.getLogger(RestingConsumer.class);
 
@@ -49,6 +49,7 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
     private static final Duration ALERT = Duration.ofSeconds(2);
 
     private final Optional<Internals> internals;
+    private final int shortWaitMillis;
     private final int longWaitMillis;
     private Map<TopicPartition, Metadata.LeaderAndEpoch> leaders = Map.of();
     private Deadline alert = Deadline.after(Duration.ZERO);
@@ -56,7 +57,8 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
     /** No broker holds a long fetch after this. */
     private Deadline held = Deadline.after(Duration.ZERO);
 
-    private record Internals(Metadata metadata, ConsumerNetworkClient network, Object fetchConfig, Field maxWait) {
+    private record Internals(
+            Metadata metadata, ConsumerNetworkClient network, Object fetchConfig, Field maxWait, int shortWaitMillis) {
 
         void setMaxWait(int millis) {
             try {
@@ -80,7 +82,7 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
 
         void shortenFetches() {
             if (toShorten != null) {
-                toShorten.setMaxWait(SHORT_WAIT_MILLIS);
+                toShorten.setMaxWait(toShorten.shortWaitMillis());
                 toShorten = null;
             }
         }
@@ -88,9 +90,17 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
 
     private final KeyReader keys;
 
+    /** The short fetches are those of the settings. */
+    protected RestingConsumer(Map<String, Object> settings) {
+        this(settings, new KeyReader(), LONG_WAIT_MILLIS);
+    }
+
     private RestingConsumer(Map<String, Object> settings, KeyReader keys, int longWaitMillis) {
         super(settings, keys);
         this.keys = keys;
+        Object wait = settings.getOrDefault(
+                ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, ConsumerConfig.DEFAULT_FETCH_MAX_WAIT_MS);
+        this.shortWaitMillis = Integer.parseInt(wait.toString().strip());
         this.internals = findInternals();
         Object timeout = settings.getOrDefault(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, Integer.MAX_VALUE);
         // The wait counts towards the request's timeout.
@@ -113,12 +123,13 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
         try {
             Object fetchConfig = PrivateFields.get(this, "delegate", "fetcher", "fetchConfig");
             Field maxWait = PrivateFields.find(fetchConfig.getClass(), "maxWaitMs");
-            maxWait.setInt(fetchConfig, SHORT_WAIT_MILLIS);
+            maxWait.setInt(fetchConfig, shortWaitMillis);
             return Optional.of(new Internals(
                     (Metadata) PrivateFields.get(this, "delegate", "metadata"),
                     (ConsumerNetworkClient) PrivateFields.get(this, "delegate", "client"),
                     fetchConfig,
-                    maxWait));
+                    maxWait,
+                    shortWaitMillis));
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             LOG.debug("This consumer cannot fetch longer while it is idle", e);
             return Optional.empty();
@@ -130,8 +141,23 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
      * returned records since, or is new.
      */
     public ConsumerRecords<byte[], byte[]> pollIdle(Duration timeout) {
-        internals.ifPresent(this::lengthenFetches);
+        lengthenFetches();
         return poll(timeout);
+    }
+
+    /** Makes the fetches of the next poll long. */
+    protected final void lengthenFetches() {
+        internals.ifPresent(this::lengthenFetches);
+    }
+
+    /** Call this before a step that must not wait behind a long fetch. */
+    protected final void endLongFetches() {
+        internals.ifPresent(this::endLongFetches);
+    }
+
+    /** Whether the client wants metadata before their regular refresh. */
+    protected final boolean awaitsMetadata() {
+        return internals.filter(client -> client.metadata().updateRequested()).isPresent();
     }
 
     @Override
@@ -147,7 +173,7 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
     private void lengthenFetches(Internals client) {
         watchForChanges(client);
         long millis = Math.min(longWaitMillis, client.metadata().timeToNextUpdate(Time.SYSTEM.milliseconds()));
-        if (alert.isExpired() && millis > SHORT_WAIT_MILLIS) {
+        if (alert.isExpired() && millis > shortWaitMillis) {
             client.setMaxWait((int) millis);
             keys.toShorten = client;
             held = Deadline.after(Duration.ofMillis(millis));
@@ -170,7 +196,7 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
     /** Kafka cannot cancel a fetch. The client connects again and repeats it, as after any lost connection. */
     private void endLongFetches(Internals client) {
         alert = Deadline.after(ALERT);
-        if (held.remaining().toMillis() > SHORT_WAIT_MILLIS) {
+        if (held.remaining().toMillis() > shortWaitMillis) {
             // The coordinator has a connection of its own, which is not among these.
             client.metadata().fetch().nodes().stream()
                     .filter(client.network()::hasPendingRequests)
@@ -187,13 +213,13 @@ public final class RestingConsumer extends KafkaClients.ByteConsumer {
     @Override
     public void subscribe(Collection<String> topics, ConsumerRebalanceListener listener) {
         super.subscribe(topics, listener);
-        internals.ifPresent(this::endLongFetches);
+        endLongFetches();
     }
 
     @Override
     @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
     public void close(Duration timeout) {
-        internals.ifPresent(this::endLongFetches);
+        endLongFetches();
         super.close(timeout);
     }
 }

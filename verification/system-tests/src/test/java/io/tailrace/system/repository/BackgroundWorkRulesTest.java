@@ -48,6 +48,7 @@ class BackgroundWorkRulesTest {
             entry("broker.client.ByteProducer", "a flush has no timeout"),
             entry("broker.client.KafkaClients", "an interrupt must not reach a consumer that closes"),
             entry("broker.client.LoginRetryingProducer", "closing a producer may need the caller's lock"),
+            entry("broker.client.SharedKafka", "a replaced client finishes its calls"),
             entry("broker.offsets.CheckpointWriter", "limits the time of the last save"),
             entry("broker.topic.TopicCreator", "the admin client's thread must not block on its own calls"),
             entry("connect.CaptureTask", "Connect polls only after the task's start has returned"),

@@ -34,13 +34,18 @@ class ReadingRulesTest {
     void onlyTheScannerAndGroupMembersPoll() {
         noClassesBut(
                         "broker.read.TopicScanner",
-                        // Only bounds the poll of its callers.
+                        // These only bound the poll of their callers, or adapt its fetches.
                         "broker.client.KafkaClients",
+                        "broker.client.RestingConsumer",
                         // Members of a consumer group, which poll until they are stopped.
                         "executor.consumer.ExecutorConsumer",
                         "executor.consumer.AssignedPartitions",
                         "executor.scrub.SecretScrubber",
                         "router.topology.GatedConsumer",
+                        // Only adapts the fetches of Kafka Streams.
+                        "router.topology.StreamsConsumer",
+                        // Waits for new dead letters until it is stopped.
+                        "router.background.DeadLetterMonitor",
                         // Follows another service's topics until it is stopped, from positions in the database.
                         "executor.inbound.InboundConsumer",
                         INDEPENDENT_READER)
