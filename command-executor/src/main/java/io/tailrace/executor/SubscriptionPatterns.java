@@ -142,7 +142,15 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
         operations.write(prefix, Map.of(LAST_START, ownPatterns, digest, ownPatterns));
     }
 
-    private synchronized Map<String, PatternHistory.Start> starts() {
+    /** Gives Kafka the starts that it has lost. */
+    void restore(Map<String, PatternHistory.Start> lost) {
+        history.write(lost);
+        starts().putAll(lost);
+        operations.write(prefix, Map.of(LAST_START, ownPatterns, digest, ownPatterns));
+    }
+
+    /** The starts by pattern, as Kafka has them. */
+    synchronized Map<String, PatternHistory.Start> starts() {
         if (starts == null) {
             starts = new ConcurrentHashMap<>(history.read());
         }

@@ -1,5 +1,8 @@
 package io.tailrace.executor;
 
+import io.tailrace.postgres.SubscriptionStartTable.Start;
+import io.tailrace.broker.topic.PatternHistory;
+import java.sql.SQLException;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.broker.topic.PartitionHistory;
@@ -68,6 +71,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     private boolean started;
 
     private final SubscriptionPatterns patterns;
+    private final StoredStart storedStart;
+    private final FormerNames formerNames;
 
     private long comparedAtRebalance;
     private Deadline nextComparison = Deadline.after(Duration.ZERO);
@@ -84,6 +89,8 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         this.config = config;
         this.routes = routes;
         this.patterns = new SubscriptionPatterns(config, subscription, clock);
+        this.storedStart = new StoredStart(config, subscription, workers::pool, clock);
+        this.formerNames = new FormerNames(config, subscription);
         this.subscription = subscription;
         this.clock = clock;
         this.workers = workers;
@@ -204,12 +211,16 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
                 .forEach(topic -> topicIdHashes.put(
                         topic, SubscriptionOffsets.topicIdHash(Objects.requireNonNull(existing.get(topic)))));
         if (started && all.equals(topics)) {
+            storedStart.save(patterns.starts());
             return;
         }
         try {
             List<String> copies = routed.stream()
                     .filter(topic -> !previous.contains(topic) && wanted.isCopied(topic, previous))
                     .toList();
+            if (!prepareStart(offsets, routed)) {
+                return;
+            }
             initializeOffsets(offsets, routed, copies);
         } catch (UnknownMemberIdException e) {
             // Only a member may commit now. Join with the topics that have offsets, and initialize the others next
@@ -220,6 +231,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
             return;
         }
         LOG.info("Subscription {} reads events from the topics {}", subscription.name(), all);
+        storedStart.save(patterns.starts());
         consume(all);
         started = true;
     }
@@ -241,18 +253,45 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
                         : reader::commitInitialOffsets);
     }
 
+    /** Settles where the subscription's patterns begin. Returns false if it has to be called again. */
+    private boolean prepareStart(SubscriptionOffsets offsets, List<String> routed) {
+        try {
+            List<Start> stored = storedStart.readAll();
+            if (offsets.initializer().hasStarted(redeliveryTopic)) {
+                begin(offsets, routed, false);
+            } else if (stored.stream().anyMatch(start -> start.subscription().equals(subscription.name()))) {
+                Optional<Map<String, PatternHistory.Start>> restored = storedStart.restore();
+                restored.ifPresentOrElse(patterns::restore, () -> workers.markWaiting(storedStart.progress()));
+                return restored.isPresent();
+            } else {
+                formerNames.warnOnce(offsets.admin(), stored);
+                begin(offsets, routed, true);
+            }
+        } catch (SQLException e) {
+            if (!offsets.initializer().hasStarted(redeliveryTopic)) {
+                workers.markWaiting("the database cannot tell whether it has run before: " + e.getMessage());
+                return false;
+            }
+            begin(offsets, routed, false);
+        }
+        return true;
+    }
+
+    private void begin(SubscriptionOffsets offsets, List<String> routed, boolean isNew) {
+        if (started) {
+            return;
+        }
+        if (subscription.from() == From.LATEST) {
+            // Topics that match no pattern of an earlier start are consumed from their end.
+            SubscribedTopics known = topicsOf(isNew ? List.of() : patterns.ofEarlierStarts());
+            offsets.ensure(
+                    routed.stream().filter(topic -> !known.contains(topic)).toList(), OffsetSpec.latest());
+        }
+        patterns.store(isNew && subscription.from() == From.EARLIEST);
+    }
+
     /** @param copies new topics that duplicate the events of topics already being consumed */
     private void initializeOffsets(SubscriptionOffsets offsets, List<String> routed, List<String> copies) {
-        if (!started) {
-            boolean isNew = !offsets.initializer().hasStarted(redeliveryTopic);
-            if (subscription.from() == From.LATEST) {
-                // Topics that match no pattern of an earlier start are consumed from their end.
-                SubscribedTopics known = topicsOf(isNew ? List.of() : patterns.ofEarlierStarts());
-                offsets.ensure(
-                        routed.stream().filter(topic -> !known.contains(topic)).toList(), OffsetSpec.latest());
-            }
-            patterns.store(isNew && subscription.from() == From.EARLIEST);
-        }
         offsets.ensure(copies, oldestDeduplicatedOffset(config.retention(), clock));
         offsets.ensure(routed, OffsetSpec.earliest());
         // Must come last: the subscription counts as new until this topic has offsets.

@@ -1,5 +1,8 @@
 package io.tailrace.executor.inbound;
 
+import java.time.Clock;
+import io.tailrace.executor.claim.RereadRecords.Candidate;
+import io.tailrace.executor.claim.RereadRecords;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Received;
@@ -40,6 +43,7 @@ final class BatchWriter {
     private final Connection connection;
     private final InboundTable table;
     private final InboundRecords records;
+    private final RereadRecords reread;
     private final TailraceConfig config;
     private final Map<String, String> inboundOfTopic = new HashMap<>();
     private final Notices idDoubts = new Notices();
@@ -50,6 +54,7 @@ final class BatchWriter {
         this.connection = connection;
         this.table = table;
         this.records = new InboundRecords(connection, config.source().tables());
+        this.reread = new RereadRecords(connection, config.source().tables(), config.ceSource());
         this.config = config;
         InboundConfig.of(config)
                 .forEach(inbound -> inbound.topics().forEach(topic -> inboundOfTopic.put(topic, inbound.name())));
@@ -98,13 +103,41 @@ final class BatchWriter {
 
     /** Stores the records in the connection's transaction, and changes no position. */
     Identities.Result store(List<Arrival> arrivals) throws SQLException {
-        Identities.Result decided = new Identities(records, config, inboundOfTopic, arrivals).decide();
+        Identities.Result decided = decide(arrivals);
         insert(decided.rows());
         return decided;
     }
 
-    private Identities.Result storeAccepted(List<Arrival> arrivals) throws SQLException {
+    private Identities.Result decide(List<Arrival> arrivals) throws SQLException {
         Identities.Result decided = new Identities(records, config, inboundOfTopic, arrivals).decide();
+        reread.skipInYoungerSubscriptions(mayBeStoredAgain(decided.rows(), arrivals));
+        return decided;
+    }
+
+    /** Selects the rows that are known to be stored again, and those so old that this may be forgotten. Usually there is none. */
+    private List<Candidate> mayBeStoredAgain(List<ReceivedRow> rows, List<Arrival> arrivals) throws SQLException {
+        long remembered = config.retention()
+                .oldestDeduplicated(Clock.systemUTC().instant())
+                .toEpochMilli();
+        Map<String, Long> times = new HashMap<>();
+        arrivals.forEach(arrival ->
+                times.put(arrival.row().mark().position(), arrival.former().timestampMillis()));
+        Map<UUID, Candidate> found = new HashMap<>();
+        for (ReceivedRow row : rows) {
+            long time = Objects.requireNonNull(times.get(row.mark().position()));
+            if (time < remembered || row.custom().containsKey(ReceivedRow.REREAD)) {
+                found.put(row.id(), new Candidate(row, time));
+            }
+        }
+        // Taking over a consumer group turns history into events that every subscription has to handle.
+        records.outboxRows(found.keySet()).stream()
+                .filter(stored -> stored.mark().filter(Received::isHistory).isPresent())
+                .forEach(stored -> found.remove(stored.id()));
+        return List.copyOf(found.values());
+    }
+
+    private Identities.Result storeAccepted(List<Arrival> arrivals) throws SQLException {
+        Identities.Result decided = decide(arrivals);
         List<ReceivedRow> inserted = new ArrayList<>();
         List<Arrival> standIns = new ArrayList<>();
         table.checkConstraintsAtOnce();

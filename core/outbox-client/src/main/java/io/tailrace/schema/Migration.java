@@ -119,6 +119,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(22, "inbound_records", Scope.ALL, "inbound_record"),
             versioned(22, "data_origin", Scope.ALL, "data_origin"),
             SUBSCRIBER_SIGNAL,
+            versioned(22, "subscription_start", Scope.ALL, "subscription_start"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),

@@ -9,6 +9,9 @@ UPDATE ${schema}.delivery SET status = 'CANCELLED', completed_at = clock_timesta
 -- The copy's topics lack these events, so a verification would report them, and a recovery would publish them.
 TRUNCATE ${outbox}, ${schema}.dated_event;
 
+-- The copy's subscriptions begin anew, in its own topics.
+DELETE FROM ${schema}.subscription_start;
+
 -- The copy's executors declare their own schedules, which then do not make up for the time since the dump.
 DELETE FROM ${schema}.recurring_command WHERE declared_by = 'executor' AND paused_at IS NULL;
 SELECT ${schema}.pause_schedule(name, current_user::text, 'copied from another database') FROM ${schema}.recurring_command;

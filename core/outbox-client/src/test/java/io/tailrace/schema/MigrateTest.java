@@ -70,6 +70,7 @@ class MigrateTest {
                         "applied V022 inbound_records",
                         "applied V022 data_origin",
                         "applied V022 subscriber_signal",
+                        "applied V022 subscription_start",
                         "applied R inbox",
                         "applied R delivery_claims",
                         "applied R messages",

@@ -126,11 +126,14 @@ class PartRolesTest {
     private static boolean mayMovePositions(Connection connection, TableNames tables, String role) throws SQLException {
         return SchemaJdbc.exists(
                 connection,
-                "SELECT WHERE has_table_privilege(?, ?, 'UPDATE') AND has_table_privilege(?, ?, 'UPDATE')",
+                "SELECT WHERE has_table_privilege(?, ?, 'UPDATE') AND has_table_privilege(?, ?, 'UPDATE')"
+                        + " AND has_table_privilege(?, ?, 'INSERT')",
                 role,
                 tables.qualified("inbound_position"),
                 role,
-                tables.qualified("inbound_start"));
+                tables.qualified("inbound_start"),
+                role,
+                tables.qualified("subscription_start"));
     }
 
     private static List<String> denied(Connection connection, TableNames tables, String role) throws SQLException {

@@ -1,5 +1,7 @@
 package io.tailrace.broker.client;
 
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -110,6 +112,18 @@ public final class AdminCalls {
                 new HashMap<>(await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata()));
         committed.values().removeIf(Objects::isNull);
         return committed;
+    }
+
+    /** Whether the consumer group has no member. False if ACLs hide the group. */
+    public static boolean isKnownToBeIdle(Admin admin, String group) {
+        try {
+            return await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
+                    .allMatch(found -> found.members().isEmpty());
+        } catch (GroupIdNotFoundException e) {
+            return true;
+        } catch (GroupAuthorizationException e) {
+            return false;
+        }
     }
 
     private static <T> Optional<T> awaitIfTopicExists(Future<T> future) {

@@ -1,5 +1,6 @@
 package io.tailrace.operations.subscription;
 
+import io.tailrace.postgres.SubscriptionStartTable;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
@@ -187,6 +188,10 @@ public final class SubscriptionCleaner {
             do {
                 cancelled = Sql.run(connection, CANCEL.formatted(tables.qualified(TableNames.DELIVERY), OPEN), name);
             } while (cancelled > 0);
+            SubscriptionStartTable starts = new SubscriptionStartTable(connection, tables);
+            if (starts.isUsable()) {
+                starts.delete(name);
+            }
             String forgetLimits = tables.qualified("forget_limits");
             if (Sql.isTrue(connection, MAY_CALL, forgetLimits + "(text)")) {
                 Sql.run(connection, "SELECT " + forgetLimits + "(?)", name);

@@ -107,11 +107,6 @@ final class DisasterInstallation implements AutoCloseable {
         }
     }
 
-    /** Takes effect at the executor's next start. */
-    void removeFromLatest() {
-        pipeline.configure(settings -> settings.with(BILLING + ".from", "earliest"));
-    }
-
     String run(String command) {
         return run(command, 0);
     }

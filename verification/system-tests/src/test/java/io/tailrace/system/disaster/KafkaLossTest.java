@@ -119,8 +119,7 @@ class KafkaLossTest {
         page.step("Count the rows");
         assertThat(installation.run(page.command())).contains("0 records in the raw topic");
         installation.run(page.command());
-        page.step("Remove `from: latest`", "Start the parts");
-        installation.removeFromLatest();
+        page.step("Start the parts");
         installation.start();
         return page;
     }

@@ -151,6 +151,40 @@ class InboundBeginningTest {
     }
 
     @Test
+    @Tag("long")
+    void aSeekBackGivesALaterSubscriptionNoPurgedEvent(Stack stack) throws SQLException {
+        String topic = stack.createTopic("sender", 1, KEPT);
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack,
+                settings -> settings.with("inbound.shop.topics", topic).with("inbound.shop.event-name", SOLD))) {
+            // A seek before the first start leaves no history.
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE).run(SEEK + "earliest");
+            pipeline.startExecutor();
+            send(pipeline, topic, 0, OLD, 1);
+            send(pipeline, topic, 0, Duration.ZERO, 2);
+            pipeline.awaitRecords(pipeline.parts.topics().inboundEvents(), 2);
+            pipeline.stopExecutor();
+            // This record is older than the subscription too, but is received after its start.
+            send(pipeline, topic, 0, OLD, 3);
+            pipeline.parts.configure(
+                    settings -> settings.subscription(BILLING, SOLD).with("subscriptions.billing.from", "latest"));
+            pipeline.startExecutor();
+            awaitEffects(pipeline, 0, 3);
+
+            // Upkeep has purged the events, and has also forgotten the first record.
+            stack.execute(
+                    "DELETE FROM tailrace.inbound_record WHERE event_id IN (SELECT id FROM tailrace.outbox WHERE payload ->> 'n' = '1')",
+                    "DELETE FROM tailrace.outbox");
+            pipeline.parts.run(SEEK + "earliest --accept-repeats");
+            send(pipeline, topic, 0, Duration.ZERO, 4);
+
+            await().atMost(TIMEOUT).until(() -> pipeline.app.effectsOf("k0").contains(4));
+            assertThat(pipeline.app.effectsOf("k0")).containsExactly(3, 4);
+            assertThat(pipeline.app.queryLong("SELECT count(*) FROM tailrace.outbox")).isEqualTo(4);
+        }
+    }
+
+    @Test
     void goesBackOnlyOverWhatWasReceivedAndIsRemembered(Stack stack) throws SQLException {
         String topic = stack.createTopic("sender", 1, KEPT);
         try (VerifiedPipeline pipeline = withoutParts(stack)) {

@@ -1,0 +1,71 @@
+package io.tailrace.executor;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.SubscriptionConfig.From;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.postgres.SubscriptionStartTable.Start;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.kafka.clients.admin.Admin;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Warns when a new subscription may be an old one whose name was changed only in the code or configuration. One thread only. */
+final class FormerNames {
+
+    private static final Logger LOG = LoggerFactory.getLogger(FormerNames.class);
+
+    private final TailraceConfig config;
+    private final SubscriptionConfig subscription;
+    private boolean hasLooked;
+
+    FormerNames(TailraceConfig config, SubscriptionConfig subscription) {
+        this.config = config;
+        this.subscription = subscription;
+    }
+
+    /** @param stored the starts of all subscriptions */
+    void warnOnce(Admin admin, List<Start> stored) {
+        if (hasLooked) {
+            return;
+        }
+        Map<String, Set<String>> others = new TreeMap<>();
+        new RecordedSubscriptions(config)
+                .read()
+                .forEach((name, each) -> others.put(name, new HashSet<>(each.events())));
+        stored.forEach(start -> others.computeIfAbsent(start.subscription(), name -> new HashSet<>())
+                .add(start.pattern()));
+        config.subscriptionNames().forEach(others::remove);
+        others.forEach((name, patterns) -> {
+            String group = config.namespace().executorGroup(name, config.source().name());
+            if (AdminCalls.isKnownToBeIdle(admin, group)) {
+                warn(name, "which no executor runs");
+            } else if (patterns.equals(Set.copyOf(subscription.events()))) {
+                // In a rolling deployment, the former name still runs.
+                warn(name, "which takes the same events");
+            }
+        });
+        hasLooked = true;
+    }
+
+    private void warn(String other, String reason) {
+        LOG.warn(
+                "Subscription {} is new and begins beside {}, {}. If only the name has changed, it {}, because"
+                        + " 'tailrace subscriptions rename {} {}' was not run first. Remove a subscription that is no longer"
+                        + " needed with 'tailrace subscriptions forget {}'",
+                subscription.name(),
+                other,
+                reason,
+                subscription.from() == From.LATEST
+                        ? "skips the events that are still unhandled"
+                        : "handles all retained events again",
+                other,
+                subscription.name(),
+                other);
+    }
+}

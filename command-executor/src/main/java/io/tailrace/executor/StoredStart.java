@@ -1,0 +1,159 @@
+package io.tailrace.executor;
+
+import io.tailrace.broker.topic.PatternHistory;
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.SubscriptionConfig.From;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.postgres.Commits;
+import io.tailrace.postgres.SubscriptionStartTable;
+import io.tailrace.postgres.SubscriptionStartTable.Start;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a subscription's start in the database, and continues from there when Kafka has forgotten the subscription. One
+ * thread only.
+ *
+ * <table>
+ * <caption>What an executor does at its start</caption>
+ * <tr><th>Kafka knows it</th><th>the table does</th><th></th></tr>
+ * <tr><td>no</td><td>no</td><td>begins where {@code from} says</td></tr>
+ * <tr><td>yes</td><td>either</td><td>resumes at its offsets</td></tr>
+ * <tr><td>no</td><td>yes</td><td>skips the outbox's older events, and reads all topics from the earliest record</td></tr>
+ * </table>
+ *
+ * <p>The table is written after Kafka, and read before it. So neither a crash nor a second executor can take a first start
+ * for a loss.
+ */
+final class StoredStart {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoredStart.class);
+
+    /** After this time the caller can report the progress, or stop. */
+    private static final Duration TURN = Duration.ofSeconds(2);
+
+    private final TailraceConfig config;
+    private final SubscriptionConfig subscription;
+    private final Supplier<DataSource> pool;
+    private final Clock clock;
+
+    private boolean isSaved;
+    private boolean hasWarned;
+    private Optional<UUID> scannedTo = Optional.empty();
+    private long skipped;
+
+    StoredStart(TailraceConfig config, SubscriptionConfig subscription, Supplier<DataSource> pool, Clock clock) {
+        this.config = config;
+        this.subscription = subscription;
+        this.pool = pool;
+        this.clock = clock;
+    }
+
+    /** Returns the starts of all subscriptions; none if the table cannot be used. */
+    List<Start> readAll() throws SQLException {
+        return inTransaction(table -> isUsable(table) ? table.read() : List.of());
+    }
+
+    /**
+     * Does a part of what must precede the first offsets after a loss. Call it until it returns a value.
+     *
+     * @return the starts by pattern, once all older events are skipped
+     */
+    Optional<Map<String, PatternHistory.Start>> restore() throws SQLException {
+        List<Start> starts = inTransaction(table -> {
+            // A pattern that the table lacks begins now.
+            for (String pattern : subscription.events()) {
+                table.add(subscription.name(), pattern, Duration.ZERO, subscription.from() == From.EARLIEST);
+            }
+            return table.read().stream()
+                    .filter(start -> start.subscription().equals(subscription.name()))
+                    .toList();
+        });
+        if (!starts.stream().allMatch(Start::fromEarliest) && !skipOlderEvents(starts)) {
+            return Optional.empty();
+        }
+        LOG.info(
+                "Kafka does not know subscription {}, so it continues from its start in the database: olderEventsSkipped={}",
+                subscription.name(),
+                skipped);
+        return Optional.of(starts.stream()
+                .collect(Collectors.toMap(
+                        Start::pattern, start -> new PatternHistory.Start(start.since(), start.fromEarliest()))));
+    }
+
+    /** Returns whether the end of the outbox was reached. */
+    private boolean skipOlderEvents(List<Start> starts) throws SQLException {
+        Deadline turn = Deadline.after(TURN);
+        do {
+            SubscriptionStartTable.Step step =
+                    inTransaction(table -> table.skipInOutbox(starts, config.ceSource(), scannedTo));
+            skipped += step.skipped();
+            scannedTo = step.next();
+        } while (scannedTo.isPresent() && !turn.isExpired());
+        return scannedTo.isEmpty();
+    }
+
+    String progress() {
+        return "Kafka does not know it, so the outbox is searched for events from before its start; %d so far"
+                .formatted(skipped);
+    }
+
+    /** Copies the starts that Kafka has. If the database does not take them, the next call tries again. */
+    void save(Map<String, PatternHistory.Start> starts) {
+        try {
+            isSaved = isSaved || inTransaction(table -> isUsable(table) && add(table, starts));
+        } catch (SQLException e) {
+            LOG.debug("The start of subscription {} cannot be stored; will retry", subscription.name(), e);
+        }
+    }
+
+    private boolean add(SubscriptionStartTable table, Map<String, PatternHistory.Start> starts) throws SQLException {
+        // Sorted, so that two executors cannot deadlock.
+        for (String pattern : subscription.events().stream().sorted().toList()) {
+            PatternHistory.Start start = starts.getOrDefault(pattern, new PatternHistory.Start(clock.instant(), false));
+            table.add(
+                    subscription.name(),
+                    pattern,
+                    Duration.between(start.since(), clock.instant()),
+                    start.fromEarliest() || subscription.from() == From.EARLIEST);
+        }
+        return true;
+    }
+
+    private boolean isUsable(SubscriptionStartTable table) throws SQLException {
+        boolean isUsable = table.isUsable();
+        if (!isUsable && !hasWarned && subscription.from() == From.LATEST) {
+            hasWarned = true;
+            LOG.warn(
+                    "Only Kafka knows where subscription {} began, so it would skip events after a loss of Kafka's data."
+                            + " Run tailrace db migrate, and grant this role SELECT, INSERT and DELETE on subscription_start",
+                    subscription.name());
+        }
+        return isUsable;
+    }
+
+    private interface Work<T> {
+        T run(SubscriptionStartTable table) throws SQLException;
+    }
+
+    private <T> T inTransaction(Work<T> work) throws SQLException {
+        try (Connection connection = pool.get().getConnection()) {
+            T result = work.run(
+                    new SubscriptionStartTable(connection, config.source().tables()));
+            Commits.commit(connection);
+            return result;
+        }
+    }
+}
