@@ -1,10 +1,13 @@
 package io.tailrace.executor;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.postgres.SubscriptionStartTable.Start;
 import java.util.HashSet;
 import java.util.List;
@@ -15,18 +18,36 @@ import org.apache.kafka.clients.admin.Admin;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warns when a new subscription may be an old one whose name was changed only in the code or configuration. One thread only. */
+/**
+ * Keeps a subscription's old and new name from handling the same events in silence. It refuses a name that was renamed,
+ * and warns if a new subscription may be an old one whose name was changed only in the code. One thread only.
+ */
 final class FormerNames {
 
     private static final Logger LOG = LoggerFactory.getLogger(FormerNames.class);
 
     private final TailraceConfig config;
     private final SubscriptionConfig subscription;
+    private boolean isCurrent;
     private boolean hasLooked;
 
     FormerNames(TailraceConfig config, SubscriptionConfig subscription) {
         this.config = config;
         this.subscription = subscription;
+    }
+
+    /** @throws StartRefused if the subscription was renamed, and so would repeat what its new name has handled */
+    void requireCurrent() {
+        if (isCurrent) {
+            return;
+        }
+        String noted =
+                new OperationsTopic(config).read(OperationsKey.RENAMED.prefix()).get(subscription.name());
+        if (noted != null) {
+            throw new StartRefused("it was renamed to %s, and would handle events a second time: use the new name"
+                    .formatted(noted.split(" ", 2)[0]));
+        }
+        isCurrent = true;
     }
 
     /** @param stored the starts of all subscriptions */
@@ -42,7 +63,8 @@ final class FormerNames {
                 .add(start.pattern()));
         config.subscriptionNames().forEach(others::remove);
         others.forEach((name, patterns) -> {
-            String group = config.namespace().executorGroup(name, config.source().name());
+            String group =
+                    config.namespace().executorGroup(name, config.source().name());
             if (AdminCalls.isKnownToBeIdle(admin, group)) {
                 warn(name, "which no executor runs");
             } else if (patterns.equals(Set.copyOf(subscription.events()))) {

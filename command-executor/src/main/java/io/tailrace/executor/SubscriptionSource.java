@@ -1,11 +1,9 @@
 package io.tailrace.executor;
 
-import io.tailrace.postgres.SubscriptionStartTable.Start;
-import io.tailrace.broker.topic.PatternHistory;
-import java.sql.SQLException;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.broker.topic.PatternHistory;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicRisks;
@@ -24,6 +22,8 @@ import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.EventDecoder;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
+import io.tailrace.postgres.SubscriptionStartTable.Start;
+import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -117,6 +117,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     /** Polls for new topics, because a routed topic is created only with its first event. */
     @Override
     public Optional<Duration> refresh(Admin admin) {
+        formerNames.requireCurrent();
         compareWithMembers(admin);
         SubscribedTopics wanted = topicsOf(subscription.events());
         Map<String, Uuid> existing = finder.look(wanted, knownTopics());

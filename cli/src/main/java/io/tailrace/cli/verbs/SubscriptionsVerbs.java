@@ -20,14 +20,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code subscriptions} verbs, which pause, resume, rerun and remove event subscriptions. */
+/** The {@code subscriptions} verbs, which pause, resume, rerun, rename and remove event subscriptions. */
 @Command(
         name = "subscriptions",
-        description = "Pause, resume, rerun and forget subscriptions, and seek in received topics.",
+        description = "Pause, resume, rerun, rename and forget subscriptions, and seek in received topics.",
         subcommands = {
             SubscriptionsVerbs.ForgetVerb.class,
             PauseVerbs.ListPausedEvents.class,
             PauseVerbs.PauseEvents.class,
+            RenameVerb.class,
             SubscriptionsVerbs.RerunVerb.class,
             PauseVerbs.ResumeEvents.class,
             SeekVerb.class

@@ -61,9 +61,21 @@ public final class RereadRecords {
                 UUID.class,
                 row -> row.getObject(2, OffsetDateTime.class).toInstant(),
                 Sql.array(connection, "uuid", candidates, each -> each.row().id()),
-                Sql.array(connection, "text", candidates, each -> each.row().mark().topic()),
-                Sql.array(connection, "int4", candidates, each -> each.row().mark().partition()),
-                Sql.array(connection, "int8", candidates, each -> each.row().mark().offset()),
+                Sql.array(
+                        connection,
+                        "text",
+                        candidates,
+                        each -> each.row().mark().topic()),
+                Sql.array(
+                        connection,
+                        "int4",
+                        candidates,
+                        each -> each.row().mark().partition()),
+                Sql.array(
+                        connection,
+                        "int8",
+                        candidates,
+                        each -> each.row().mark().offset()),
                 Sql.array(connection, "int8", candidates, Candidate::timestampMillis));
         table.skip(
                 starts,

@@ -6,6 +6,7 @@ import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import java.time.Clock;
 import java.util.HashMap;
 import java.util.List;
@@ -61,7 +62,7 @@ public record SubscriptionOffsets(
             return;
         }
         OperationsTopic operations = new OperationsTopic(config);
-        String prefix = "partitions/" + group + "/";
+        String prefix = OperationsKey.PARTITIONS.prefix(group);
         Map<String, String> stored = operations.read(prefix);
         Map<String, String> current = startNewPartitions(topics, stored);
         try {

@@ -1,8 +1,5 @@
 package io.tailrace.executor.inbound;
 
-import java.time.Clock;
-import io.tailrace.executor.claim.RereadRecords.Candidate;
-import io.tailrace.executor.claim.RereadRecords;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Received;
@@ -12,10 +9,13 @@ import io.tailrace.executor.claim.InboundRecords;
 import io.tailrace.executor.claim.InboundTable;
 import io.tailrace.executor.claim.InboundTable.Position;
 import io.tailrace.executor.claim.ReceivedRow;
+import io.tailrace.executor.claim.RereadRecords;
+import io.tailrace.executor.claim.RereadRecords.Candidate;
 import io.tailrace.postgres.Commits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

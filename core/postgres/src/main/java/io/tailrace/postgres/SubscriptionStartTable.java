@@ -64,12 +64,21 @@ public final class SubscriptionStartTable {
         this.starts = tables.qualified("subscription_start");
     }
 
-    /** False if the schema is not migrated, or the role lacks its rights. No other method may be called then. */
+    /** False if the schema is not migrated, or the role lacks its rights. Nothing may be written then. */
     public boolean isUsable() throws SQLException {
+        return hasRights("{SELECT,INSERT,DELETE}");
+    }
+
+    public boolean isReadable() throws SQLException {
+        return hasRights("{SELECT}");
+    }
+
+    private boolean hasRights(String rights) throws SQLException {
         return Sql.isTrue(
                 connection,
-                "SELECT bool_and(has_table_privilege(to_regclass(?)::oid, p) IS TRUE) FROM unnest('{SELECT,INSERT,DELETE}'::text[]) p",
-                starts);
+                "SELECT bool_and(has_table_privilege(to_regclass(?)::oid, p) IS TRUE) FROM unnest(?::text[]) p",
+                starts,
+                rights);
     }
 
     /** Returns the starts of all subscriptions. */

@@ -11,6 +11,10 @@ public enum OperationsKey {
     PATTERNS("patterns/"),
     /** The time before which a source's rows went to an earlier raw topic. The source follows the prefix. */
     HORIZON("horizon/"),
+    /** The id and partition count of a topic when a group last began to read it. The group follows the prefix. */
+    PARTITIONS("partitions/"),
+    /** A subscription was renamed. Its old name follows the prefix. The value is the new name, and at the end " done". */
+    RENAMED("renamed/"),
     /** A dead letter was discarded or has expired. The channel follows the prefix. */
     CLEARED("cleared/");
 

@@ -72,7 +72,7 @@ public record GroupOffsetInitializer(
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupOffsetInitializer.class);
 
-    private static final String INITIALIZING = "beginning";
+    static final String INITIALIZING = "beginning";
     private static final String INITIALIZED = "begun";
 
     /** The full key is {@code begun/<group>/<topic>}. Neither name can contain a slash. */

@@ -122,6 +122,21 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         return stable;
     }
 
+    /** Makes the offsets of this group, which has no members, the checkpoint of a group that has never run. */
+    void copyTo(String successor, Admin admin, String exceptTopic) {
+        Map<String, String> stored = readStored();
+        Map<TopicPartition, OffsetAndMetadata> offsets = AdminCalls.committedOffsets(admin, group);
+        boolean mayBeBehind = offsets.isEmpty() && Boolean.parseBoolean(stored.get(ACTIVE_KEY));
+        if (offsets.isEmpty()) {
+            offsets = parse(admin, stored.get(OFFSETS_KEY));
+        }
+        offsets.keySet().removeIf(partition -> partition.topic().equals(exceptTopic));
+        new OperationsTopic(config)
+                .write(
+                        new OffsetCheckpoint(config, successor).keyPrefix(),
+                        Map.of(OFFSETS_KEY, format(admin, offsets), ACTIVE_KEY, Boolean.toString(mayBeBehind)));
+    }
+
     /** Discards the checkpoint, unless it is the only copy of the offsets. */
     void discard(Admin admin) {
         if (!AdminCalls.committedOffsets(admin, group).isEmpty() && readStored().containsKey(OFFSETS_KEY)) {
@@ -147,7 +162,7 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         }
         commitForReread(admin, offsets);
         LOG.info(
-                "A consumer group's offsets expired or were deleted; it continues"
+                "A consumer group's offsets expired or were deleted, or it was renamed; it continues"
                         + " from their last backup and may read records again: group={}",
                 group);
     }

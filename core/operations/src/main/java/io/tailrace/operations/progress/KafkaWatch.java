@@ -12,6 +12,7 @@ import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.inbound.InboundTopics;
+import io.tailrace.postgres.SubscriptionStartTable;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -89,6 +90,25 @@ public final class KafkaWatch implements AutoCloseable {
     /** Returns the state and the lag of the topics that a source receives. */
     public List<InboundTopic> inbound(SourceConfig source, OperatorDatabase database) {
         return call(admin -> new InboundTopics(config.of(source), database).read(admin, KafkaProgress.MAX_AGE, clock));
+    }
+
+    /**
+     * Returns the subscriptions that have a start in the database, but no running executor.
+     *
+     * @param known those to leave out
+     */
+    public List<String> abandonedSubscriptions(SourceConfig source, OperatorDatabase database, List<String> known) {
+        List<SubscriptionStartTable.Start> starts = database.call("reading the subscriptions' starts", connection -> {
+            SubscriptionStartTable table = new SubscriptionStartTable(connection, source.tables());
+            return table.isReadable() ? table.read() : List.of();
+        });
+        return starts.stream()
+                .map(SubscriptionStartTable.Start::subscription)
+                .distinct()
+                .filter(name -> !known.contains(name))
+                .filter(name -> call(admin ->
+                        AdminCalls.isKnownToBeIdle(admin, config.namespace().executorGroup(name, source.name()))))
+                .toList();
     }
 
     /** Returns the {@link TopicRisks} that upkeep has found last. */

@@ -20,12 +20,14 @@ import io.tailrace.operations.subscription.RedeliveryWriter;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Sends a subscription's unfinished events to its redelivery topic: first those with a pending or dead inbox row, then
@@ -101,6 +103,33 @@ final class InboxReconciler {
             }
             return new Reconciliation.Counts(
                     subscription.name(), rows.pending(), rows.dead(), unhandled, notInOutbox, unreadable);
+        });
+    }
+
+    /** Returns the pending and dead rows whose events could not be sent again. */
+    List<UUID> withoutPayload() {
+        OperatorDatabase database = new OperatorDatabase(config.source());
+        UnfinishedRows open =
+                UnfinishedRows.read(database, FIND.formatted(inbox), subscription.name(), config.ceSource());
+        String select =
+                "SELECT %s FROM %s r WHERE subscription = ? AND event_id = ANY (?)".formatted(InboxRow.COLUMNS, inbox);
+        return database.call("loading the unfinished events", connection -> {
+            List<UUID> lost = new ArrayList<>();
+            try (InboxEventLoader loader = new InboxEventLoader(config)) {
+                for (List<UUID> batch : UnfinishedRows.batches(open.ids(), BATCH_ROWS)) {
+                    List<InboxRow> rows = Sql.list(
+                            connection,
+                            select,
+                            InboxRow::read,
+                            subscription.name(),
+                            Sql.array(connection, "uuid", batch, id -> id));
+                    List<Optional<StoredEvent>> events = loader.load(connection, rows);
+                    IntStream.range(0, rows.size())
+                            .filter(i -> events.get(i).isEmpty())
+                            .forEach(i -> lost.add(rows.get(i).id()));
+                }
+            }
+            return lost;
         });
     }
 

@@ -13,6 +13,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Sends the unfinished commands and subscription events of one source again, after PostgreSQL or Kafka lost data. It
@@ -80,6 +81,11 @@ public final class Reconciliation {
     public Counts run(SubscriptionConfig subscription, Optional<TimeWindow> window, boolean dryRun) {
         window.map(TimeWindow::since).ifPresent(this::requireInInbox);
         return new InboxReconciler(config, subscription, dryRun).run(window);
+    }
+
+    /** Returns the ids of a subscription's pending and dead events whose payloads neither the raw topic nor the outbox has. */
+    public List<UUID> withoutPayload(SubscriptionConfig subscription) {
+        return new InboxReconciler(config, subscription, true).withoutPayload();
     }
 
     /** An event whose inbox row was purged would look unhandled. The margin allows for a purge during the run. */

@@ -62,6 +62,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         COMMANDS_LATE(Level.WARNING),
         PAUSED(Level.WARNING),
         INBOUND_IDS_SHARED(Level.WARNING),
+        SUBSCRIPTION_ABANDONED(Level.WARNING),
         UNREADABLE(Level.UNKNOWN),
         READ_IN_PART(Level.PARTIAL),
         NONE(Level.OK);

@@ -152,6 +152,15 @@ public final class DirectReadings implements Readings {
     }
 
     @Override
+    public Reading<List<String>> abandonedSubscriptions(SourceConfig source) {
+        return fromDatabase(source, () -> {
+            try (KafkaWatch watch = new KafkaWatch(config, clock)) {
+                return watch.abandonedSubscriptions(source, new OperatorDatabase(source), config.subscriptionNames());
+            }
+        });
+    }
+
+    @Override
     public List<String> engineRefusals(SourceConfig source) {
         return refusals.apply(source);
     }

@@ -99,6 +99,13 @@ public record FlowReport(List<Stage> stages) {
         return "Engine" + suffix(config, source);
     }
 
+    /** Says what to do about a subscription that is not meant to run again. */
+    static String ifGone(String subscription) {
+        return (" If you are renaming it, run tailrace subscriptions rename %1$s <new name> before the new name first runs."
+                        + " If you have removed it, run tailrace subscriptions forget %1$s.")
+                .formatted(subscription);
+    }
+
     /** A single source is never named. */
     static String suffix(TailraceConfig config, SourceConfig source) {
         return config.sources().size() == 1 ? "" : " of " + source.name();
@@ -228,7 +235,8 @@ public record FlowReport(List<Stage> stages) {
                     group,
                     rate(all -> all.finished(channel)),
                     isCommands ? rate(Rates::dispatched) : OptionalDouble.empty(),
-                    " Start a process that has its handlers, or check that process's log.",
+                    " Start a process that has its handlers, or check that process's log."
+                            + (isCommands ? "" : ifGone(channel)),
                     "");
             // An executor stays in its consumer group while it cannot reach the database.
             boolean isUnsure = stage.state() == State.RUNNING && !slots.containsKey(source.name());

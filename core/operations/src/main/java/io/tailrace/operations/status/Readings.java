@@ -69,6 +69,11 @@ public interface Readings {
         return Reading.of(List.of());
     }
 
+    /** The subscriptions that have run, but are neither in the configuration nor running. No stall depends on it. */
+    default Reading<List<String>> abandonedSubscriptions(SourceConfig source) {
+        return Reading.of(List.of());
+    }
+
     /** The errors of further reads that the caller shows beside the verdict. */
     default List<String> otherErrors() {
         return List.of();

@@ -214,6 +214,14 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                     .orElse(List.of())
                     .forEach(problem -> concerns.add(
                             Concern.of(Kind.MOVED_TABLE, "A moved table" + suffix + " needs an operator", problem)));
+            if (!unreadableServers.contains(KAFKA)) {
+                take(database(source), "The subscriptions' starts", readings.abandonedSubscriptions(source))
+                        .orElse(List.of())
+                        .forEach(name -> concerns.add(Concern.of(
+                                Kind.SUBSCRIPTION_ABANDONED,
+                                "Subscription " + name + suffix + " is neither configured nor running",
+                                "No executor handles its events." + FlowReport.ifGone(name))));
+            }
             take(database(source), "The pending commands", readings.commands(source))
                     .ifPresent(scan -> {
                         concerns.addAll(

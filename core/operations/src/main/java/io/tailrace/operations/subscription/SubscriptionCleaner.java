@@ -1,6 +1,5 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.postgres.SubscriptionStartTable;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
@@ -25,6 +24,7 @@ import io.tailrace.operations.deadletter.DeadLetterReader;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.SubscriptionStartTable;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -67,11 +67,7 @@ public final class SubscriptionCleaner {
 
     /** @throws StartRefused when the name is invalid or still configured */
     public SubscriptionCleaner(TailraceConfig config, String name) {
-        if (!Topics.isSubscriptionName(name)) {
-            throw new StartRefused(("'%s' is not a valid subscription name: expected 1 to 60 of a-z,"
-                            + " 0-9, '_' and '-', starting with a letter, and no reserved name")
-                    .formatted(name));
-        }
+        requireValidName(name);
         if (config.subscriptionNames().contains(name)) {
             throw new StartRefused(
                     "subscription %s is configured: remove it from 'subscriptions' and restart executors and routers first"
@@ -80,6 +76,15 @@ public final class SubscriptionCleaner {
         this.config = config;
         this.topics = config.topicNames();
         this.name = name;
+    }
+
+    /** @throws StartRefused if no subscription can have the name */
+    public static void requireValidName(String name) {
+        if (!Topics.isSubscriptionName(name)) {
+            throw new StartRefused(("'%s' is not a valid subscription name: expected 1 to 60 of a-z,"
+                            + " 0-9, '_' and '-', starting with a letter, and no reserved name")
+                    .formatted(name));
+        }
     }
 
     /**

@@ -126,6 +126,15 @@ record CachedReadings(TailraceConfig config, Backend backend, RowPages rows, Vis
         return current(backend.fromKafka(List.of("inbound", source.name()), () -> watch.inbound(source, database)));
     }
 
+    @Override
+    public Reading<List<String>> abandonedSubscriptions(SourceConfig source) {
+        KafkaWatch watch = backend.watch();
+        OperatorDatabase database = backend.database(source);
+        List<String> known = config.subscriptionNames();
+        return current(backend.fromDatabase(
+                source, List.of("abandoned", known), () -> watch.abandonedSubscriptions(source, database, known)));
+    }
+
     /** Static, because a snapshot keeps its read, which must not keep this visit. */
     private static Snapshot<KafkaProgress> flow(Backend backend, TailraceConfig config) {
         return backend.fromKafka(

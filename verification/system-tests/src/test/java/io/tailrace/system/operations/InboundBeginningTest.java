@@ -155,8 +155,8 @@ class InboundBeginningTest {
     void aSeekBackGivesALaterSubscriptionNoPurgedEvent(Stack stack) throws SQLException {
         String topic = stack.createTopic("sender", 1, KEPT);
         try (VerifiedPipeline pipeline = new VerifiedPipeline(
-                stack,
-                settings -> settings.with("inbound.shop.topics", topic).with("inbound.shop.event-name", SOLD))) {
+                stack, settings -> settings.with("inbound.shop.topics", topic).with("inbound.shop.event-name", SOLD))) {
+            stack.createTopic("inbound-events", 1);
             // A seek before the first start leaves no history.
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE).run(SEEK + "earliest");
             pipeline.startExecutor();
@@ -180,7 +180,8 @@ class InboundBeginningTest {
 
             await().atMost(TIMEOUT).until(() -> pipeline.app.effectsOf("k0").contains(4));
             assertThat(pipeline.app.effectsOf("k0")).containsExactly(3, 4);
-            assertThat(pipeline.app.queryLong("SELECT count(*) FROM tailrace.outbox")).isEqualTo(4);
+            assertThat(pipeline.app.queryLong("SELECT count(*) FROM tailrace.outbox"))
+                    .isEqualTo(4);
         }
     }
 

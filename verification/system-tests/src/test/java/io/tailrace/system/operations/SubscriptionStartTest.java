@@ -27,8 +27,7 @@ class SubscriptionStartTest {
     @Test
     void handlesExactlyTheEventsSinceItsStartAfterALoss(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(
-                stack,
-                settings -> settings.subscription(BILLING, SOLD).with("subscriptions.billing.from", "latest"))) {
+                stack, settings -> settings.subscription(BILLING, SOLD).with("subscriptions.billing.from", "latest"))) {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             pipeline.app.insertEvent(SOLD, "k", 1);
             stack.execute(DATED.formatted(2, "1 hour"));

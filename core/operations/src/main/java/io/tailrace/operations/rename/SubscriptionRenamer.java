@@ -1,0 +1,223 @@
+package io.tailrace.operations.rename;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.offsets.SubscriptionRecords;
+import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.operations.Discovery;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.reconcile.Reconciliation;
+import io.tailrace.operations.rename.SubscriptionRows.Open;
+import io.tailrace.operations.replay.Replay;
+import io.tailrace.operations.subscription.SubscriptionCleaner;
+import io.tailrace.postgres.Commits;
+import io.tailrace.postgres.SubscriptionStartTable;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.admin.Admin;
+
+/**
+ * Renames a subscription whose executors are stopped. Opens its clients for each call. Thread-safe.
+ *
+ * <table>
+ * <caption>The steps, each of which a second run repeats without harm</caption>
+ * <tr><td>1</td><td>notes the new name, which stops the old one from running, and tells a second run from a taken name</td></tr>
+ * <tr><td>2</td><td>hands over the rows, in one transaction for each source; from here the new name repeats no event</td></tr>
+ * <tr><td>3</td><td>hands over the offsets, because a destination can outlast the inbox</td></tr>
+ * <tr><td>4</td><td>sends the pending and dead rows again, because the router keeps them under the old name</td></tr>
+ * <tr><td>5</td><td>forgets the old name, and notes the end</td></tr>
+ * </table>
+ */
+public final class SubscriptionRenamer {
+
+    private static final String PREFIX = OperationsKey.RENAMED.prefix();
+    private static final String DONE = " done";
+    private static final long PROGRESS_ROWS = 100_000;
+
+    /**
+     * What the new name has taken over.
+     *
+     * @param topicsLeft the old name's topics, which the operator can delete
+     * @param wasDone whether an earlier run had finished, so that this one did nothing
+     */
+    public record Result(long pending, long dead, long pauses, List<String> topicsLeft, boolean wasDone) {}
+
+    private final TailraceConfig config;
+    private final String from;
+    private final String to;
+    private final Clock clock;
+    private final Consumer<String> progress;
+
+    /**
+     * @param config with all sources
+     * @throws StartRefused if a name is invalid, or the old one is still configured
+     */
+    public SubscriptionRenamer(TailraceConfig config, String from, String to, Clock clock, Consumer<String> progress) {
+        SubscriptionCleaner.requireValidName(from);
+        SubscriptionCleaner.requireValidName(to);
+        if (from.equals(to)) {
+            throw new StartRefused("the new name is the same as the old one");
+        }
+        if (config.subscriptionNames().contains(from)) {
+            throw new StartRefused("subscription %s is still configured: first change its name to %s in 'subscriptions'"
+                    .formatted(from, to));
+        }
+        this.config = config;
+        this.from = from;
+        this.to = to;
+        this.clock = clock;
+        this.progress = progress;
+    }
+
+    /**
+     * @throws StartRefused before any change, if an event could be lost or repeated
+     * @throws io.tailrace.operations.OperationFailedException if a step fails; repeat the call
+     */
+    public Result rename(Replay.OperatorRequest request) {
+        OperationsTopic operations = new OperationsTopic(config);
+        String noted = operations.read(PREFIX).getOrDefault(from, "");
+        if (noted.equals(to + DONE)) {
+            return new Result(0, 0, 0, List.of(), true);
+        }
+        if (!noted.isEmpty() && !noted.equals(to)) {
+            String other = noted.replace(DONE, "");
+            throw new StartRefused("subscription %s was renamed to %s: %srename that one"
+                    .formatted(from, other, noted.endsWith(DONE) ? "" : "repeat that interrupted run, and then "));
+        }
+        SubscriptionCleaner cleaner = new SubscriptionCleaner(config, from);
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            config.eachSource().forEach(one -> requireStoppedAndMigrated(one, admin));
+            if (noted.isEmpty()) {
+                requireOnlyTheOldName(admin);
+            }
+            config.eachSource().forEach(this::requirePayloads);
+            List<String> topics = cleaner.forget(new Replay.OperatorRequest(request.id(), request.operator(), true))
+                    .topics();
+            Open open = countOpen(from).plus(countOpen(to));
+            if (!request.dryRun()) {
+                createTopics(admin);
+                operations.write(PREFIX, Map.of(from, to));
+                config.eachSource().forEach(one -> handOver(one, admin));
+                recordNewName();
+                cleaner.forget(request);
+                operations.write(PREFIX, Map.of(from, to + DONE));
+            }
+            return new Result(open.pending(), open.dead(), open.pauses(), topics, false);
+        }
+    }
+
+    private void requireStoppedAndMigrated(TailraceConfig one, Admin admin) {
+        String group = new SubscriptionRecords(one, from).group();
+        if (!AdminCalls.isKnownToBeIdle(admin, group)) {
+            throw new StartRefused(
+                    ("an executor still runs subscription %s, or ACLs hide its group %s: stop its executors first."
+                                    + " One that was killed stays in the group until its session times out")
+                            .formatted(from, group));
+        }
+        if (!new OperatorDatabase(one.source())
+                .call(
+                        "looking for the subscriptions' starts",
+                        connection -> new SubscriptionStartTable(
+                                        connection, one.source().tables())
+                                .isUsable())) {
+            throw new StartRefused("the table subscription_start is missing, or this role may not write it:"
+                    + " run tailrace db migrate, and grant what tailrace config print grants lists");
+        }
+    }
+
+    /** Merging two subscriptions would mark events as handled that one of them still owes. */
+    private void requireOnlyTheOldName(Admin admin) {
+        if (!isKnown(from, admin)) {
+            throw new StartRefused(
+                    "no subscription %s has ever run: check the name with tailrace status".formatted(from));
+        }
+        if (isKnown(to, admin)) {
+            throw new StartRefused(
+                    ("the name %2$s is or was in use, so it cannot take over from %1$s: choose another name."
+                                    + " If %2$s has already replaced %1$s, remove the old one with tailrace subscriptions forget %1$s")
+                            .formatted(from, to));
+        }
+    }
+
+    private boolean isKnown(String name, Admin admin) {
+        return config.eachSource().stream()
+                .anyMatch(one -> new SubscriptionRecords(one, name).hasBegun(admin)
+                        || new OperatorDatabase(one.source())
+                                .call(
+                                        "looking for subscription " + name,
+                                        connection -> new SubscriptionRows(
+                                                        connection, one.source().tables(), name)
+                                                .exist()));
+    }
+
+    /** The old name's dead letters and waiting rows may be the last copies of their payloads. */
+    private void requirePayloads(TailraceConfig one) {
+        List<UUID> lost = new Reconciliation(one, clock).withoutPayload(named(from));
+        if (!lost.isEmpty()) {
+            throw new StartRefused(
+                    ("the raw topic and the outbox no longer have %d of the waiting and dead events of %s, such as %s."
+                                    + " Under the old name, let them finish, or replay or discard them, and then rename it")
+                            .formatted(lost.size(), from, lost.get(0)));
+        }
+    }
+
+    private Open countOpen(String name) {
+        return config.sources().stream()
+                .map(source -> new OperatorDatabase(source)
+                        .call(
+                                "counting rows of subscription " + name,
+                                connection -> new SubscriptionRows(connection, source.tables(), name).countOpen()))
+                .reduce(Open.NONE, Open::plus);
+    }
+
+    private void createTopics(Admin admin) {
+        TailraceConfig fitted = Discovery.RUNNING.complete(config);
+        new TopicProvisioner(
+                        admin,
+                        config.kafka().bootstrapServers(),
+                        config.topics().autoCreate())
+                .ensure(new TopicCatalog(fitted.topicNames(), fitted.topics()).restorableTopics(to));
+    }
+
+    private void handOver(TailraceConfig one, Admin admin) {
+        new OperatorDatabase(one.source()).call("renaming subscription " + from, connection -> {
+            connection.setAutoCommit(false);
+            new SubscriptionRows(connection, one.source().tables(), from).handOverTo(to, rows -> {
+                if (rows % PROGRESS_ROWS == 0) {
+                    progress.accept("copied %d inbox rows".formatted(rows));
+                }
+            });
+            Commits.commit(connection);
+            return true;
+        });
+        new SubscriptionRecords(one, from).handOverTo(new SubscriptionRecords(one, to), admin);
+        new Reconciliation(one, clock).run(named(to), Optional.empty(), false);
+    }
+
+    /** Only handlers may declare the subscription, and its inbox rows need no patterns. */
+    private static SubscriptionConfig named(String name) {
+        return new SubscriptionConfig(name, List.of(RoutePattern.ALL));
+    }
+
+    /** Without this record, the secrets of events that the new name still owes could be scrubbed before it starts. */
+    private void recordNewName() {
+        RecordedSubscriptions recorded = new RecordedSubscriptions(config);
+        Map<String, SubscriptionConfig> all = recorded.read();
+        SubscriptionConfig old = all.get(from);
+        if (old != null && !all.containsKey(to)) {
+            recorded.write(new SubscriptionConfig(to, old.events(), old.from(), old.workers(), old.retry()));
+        }
+    }
+}
