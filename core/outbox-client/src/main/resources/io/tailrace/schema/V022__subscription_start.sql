@@ -11,7 +11,7 @@ CREATE TABLE ${schema}.subscription_start (
 
 COMMENT ON TABLE ${schema}.subscription_start IS 'Since when each subscription has had each of its event patterns.';
 
--- The table gets the owner and the writers of the inbox, who are executors and operators.
+-- The table gets the inbox's owner. Executors and operators are the roles that may delete events or update the inbox.
 DO $sql$
 DECLARE
     inbox regclass := pg_catalog.format('%I.delivery', ${schema_text})::regclass;
@@ -21,7 +21,7 @@ BEGIN
         SELECT pg_catalog.format('GRANT SELECT, INSERT, DELETE ON %I.subscription_start TO %s', ${schema_text},
                 CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END)
           FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
-         WHERE c.oid = inbox AND a.privilege_type = 'UPDATE' AND a.grantee <> c.relowner
+         WHERE (c.oid, a.privilege_type) IN ((inbox, 'UPDATE'), (${outbox_text}::regclass, 'DELETE')) AND a.grantee <> c.relowner
         UNION ALL
         SELECT pg_catalog.format('ALTER TABLE %s OWNER TO %s', c.oid::regclass, i.relowner::regrole)
           FROM pg_catalog.pg_class i JOIN pg_catalog.pg_class c ON c.relnamespace = i.relnamespace AND c.relowner <> i.relowner
