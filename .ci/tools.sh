@@ -19,6 +19,12 @@ install_tools() {
     if wanted examples && has micromamba && [[ ! $(node --version 2>/dev/null) =~ ^v[2-9][0-9] ]]; then
         micromamba create -y -q -p "$work/node" -c conda-forge nodejs=22
     fi
+    # MajorUpgradeTest needs two whole versions. Without micromamba, it takes those in /usr/lib/postgresql.
+    if { [ -n "$module" ] || wanted long-changes; } && [ -z "${POSTGRES_VERSIONS:-}" ] && has micromamba; then
+        export POSTGRES_VERSIONS=$work/postgres
+        micromamba create -y -q -p "$POSTGRES_VERSIONS/17" -c conda-forge postgresql=17
+        micromamba create -y -q -p "$POSTGRES_VERSIONS/18" -c conda-forge postgresql=18
+    fi
     has apt-get || return 0
     mapfile -t missing < <(missing_packages)
     if [ ${#missing[@]} -gt 0 ] || needs_prometheus || needs_podman || { wanted browser && ! has_browser; }; then

@@ -115,6 +115,10 @@ final class DisasterInstallation implements AutoCloseable {
     String run(String command, int exitCode) {
         assertThat(command).startsWith("tailrace ");
         String arguments = command.substring("tailrace ".length());
+        if (arguments.startsWith("db ")) {
+            // With the login that has migrated the database.
+            return pipeline.run(arguments, exitCode);
+        }
         String role = arguments.startsWith("engine ") ? "tailrace_engine" : "tailrace_operator";
         return pipeline.run(settings -> settings.with("source.user", role), arguments, exitCode);
     }

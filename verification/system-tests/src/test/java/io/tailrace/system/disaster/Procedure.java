@@ -28,7 +28,7 @@ final class Procedure {
 
     Procedure(String page, String heading) throws IOException {
         List<String> sections = matches(
-                Pattern.compile("(?ms)^## " + Pattern.quote(heading) + "$(.*?)(?=^## |\\z)"),
+                Pattern.compile("(?ms)^(##+) " + Pattern.quote(heading) + "$(.*?)(?=^(?:##|\\1) |\\z)"),
                 Files.readString(Repository.path(page)));
         assertThat(sections).as("the section '%s'", heading).hasSize(1);
         steps = new ArrayDeque<>(matches(STEP, sections.get(0)));
@@ -47,6 +47,12 @@ final class Procedure {
         return commands.remove();
     }
 
+    /** The step's code that begins with these words. */
+    String quoted(String beginning) {
+        return matches(Pattern.compile("`(" + Pattern.quote(beginning) + "[^`]*)`"), current)
+                .get(0);
+    }
+
     /** The server settings that the step names, as lines of a configuration file. */
     String settings() {
         return String.join("\n", matches(SETTING, current)) + "\n";
@@ -63,6 +69,9 @@ final class Procedure {
     }
 
     private static List<String> matches(Pattern pattern, String text) {
-        return pattern.matcher(text).results().map(match -> match.group(1)).toList();
+        return pattern.matcher(text)
+                .results()
+                .map(match -> match.group(match.groupCount()))
+                .toList();
     }
 }
