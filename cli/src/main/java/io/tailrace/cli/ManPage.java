@@ -34,7 +34,7 @@ final class ManPage {
         commands.get(0).usageMessage().exitCodeList().forEach(page::item);
         page.roff.append(".SH ENVIRONMENT\n");
         page.item("TAILRACE_CONFIG", "The default configuration file.");
-        page.item("TAILRACE_CLASSPATH", "Handler jars to add to the class path.");
+        page.item("TAILRACE_CLASSPATH", "Jars with handlers or login plug-ins, to add to the class path.");
         page.item("TAILRACE_JAVA_OPTS", "JVM options, such as -Xmx2g.");
         page.item("JAVA_HOME", "The Java installation to use.");
         return page.roff.toString();

@@ -31,8 +31,8 @@ public record PartRoles(String owner, String engine, String executor, String ope
     }
 
     /**
-     * Returns the script that grants the tables and functions. It can be run again, but {@link FunctionHeirs} makes that
-     * needless after an upgrade.
+     * Returns the script that grants the tables and functions. It can be run again. A migration passes its new
+     * functions on by itself, but not every right on a table, so the page of an upgrade may ask for that.
      *
      * @throws IllegalArgumentException if a name cannot be quoted
      */
@@ -44,7 +44,7 @@ public record PartRoles(String owner, String engine, String executor, String ope
                 "-- The executor. It first gets an application's grants, for handlers that publish or schedule.\n"
                         + new RoleGrant(executor, RoleGrant.Kind.EXECUTOR).sql(tables, Scope.ALL),
                 RoleGrant.withFunctions(template).withRole(operator).fillResource("grants_operator.sql"));
-        return "-- The rights of Tailrace's parts. Run this as the owner after the first migration. Later migrations keep them.\n"
+        return "-- The rights of Tailrace's parts. Run this as the owner after the first migration, and again if an upgrade asks for it.\n"
                 + InstallScript.wrapInTransaction(grants);
     }
 }

@@ -1,6 +1,7 @@
 package io.tailrace.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
@@ -53,6 +54,23 @@ class PartRolesTest {
             assertThat(denied(connection, tables, created)).isEmpty();
             assertThat(mayMovePositions(connection, tables, created)).isTrue();
         }
+    }
+
+    @Test
+    void administratorWhoMayNotAlterRolesIsToldToUseTheProvidersConsole(Stack stack) throws Exception {
+        String administrator = createRole(stack, "_admin");
+        String replicating = createRole(stack, "_console");
+        stack.execute("ALTER ROLE %s CREATEROLE; GRANT ALL ON DATABASE %s TO %1$s WITH GRANT OPTION"
+                .formatted(administrator, stack.database()));
+        String script = new PartRoles(replicating, replicating, replicating, replicating)
+                .createScript(stack.database())
+                .replaceFirst("(?m)^BEGIN;$", "BEGIN;\nSET ROLE " + administrator + ";");
+
+        assertThatThrownBy(() -> SchemaTestDatabase.runScript(stack, script))
+                .hasMessageContainingAll(replicating, "right to replicate", "provider's console");
+        stack.execute("ALTER ROLE " + replicating + " REPLICATION");
+        SchemaTestDatabase.runScript(stack, script);
+        stack.execute("REVOKE ALL ON DATABASE %s FROM %s CASCADE".formatted(stack.database(), administrator));
     }
 
     @ParameterizedTest

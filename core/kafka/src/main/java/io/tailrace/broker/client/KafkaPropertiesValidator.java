@@ -117,7 +117,11 @@ public final class KafkaPropertiesValidator {
     }
 
     static PropertyProblem missingClass(String property, String noun) {
-        return new PropertyProblem(PREFIX + property, "names a " + noun + " that is not on the class path", true);
+        return new PropertyProblem(
+                PREFIX + property,
+                "names a " + noun
+                        + " that is not on the class path; for the tailrace command, add its jar to TAILRACE_CLASSPATH",
+                true);
     }
 
     static PropertyProblem problem(String property, String message) {
