@@ -1,5 +1,6 @@
 package io.tailrace.engine;
 
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
@@ -78,6 +79,11 @@ public final class EngineOperations {
     }
 
     private List<String> findRefusals(boolean mayDecode) throws SQLException {
+        Optional<String> lockedOut =
+                PartitionHistory.readIfAllowed(config).stored().flatMap(PartitionHistory.StoredCount::refusal);
+        if (lockedOut.isPresent()) {
+            return List.of(lockedOut.get());
+        }
         // The source is read twice, because a running engine advances position and slot meanwhile. On a healthy source,
         // a slot read before the position is never ahead of it, and a WAL end read after it is never behind it.
         SourceState before = source.readState();

@@ -32,6 +32,7 @@ import io.tailrace.cli.verbs.RunVerb;
 import io.tailrace.cli.verbs.SchedulesVerbs;
 import io.tailrace.cli.verbs.StatusVerb;
 import io.tailrace.cli.verbs.SubscriptionsVerbs;
+import io.tailrace.cli.verbs.TopicsVerbs;
 import io.tailrace.cli.verbs.TraceVerb;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.cli.verbs.VerifyVerb;
@@ -96,6 +97,7 @@ final class Tailrace extends Verb {
                     List.of(
                             ConfigVerbs.class,
                             DbVerbs.class,
+                            TopicsVerbs.class,
                             RoutesVerbs.class,
                             ContractsVerbs.class,
                             RunVerb.class,

@@ -101,7 +101,7 @@ public record EngineTopics(TailraceConfig config) {
     public Optional<WalPosition> lastPosition(TopicIds ids) {
         return ids.positions().isEmpty()
                 ? Optional.empty()
-                : positions().readLast(ids).map(StoredPosition::position);
+                : positions().readLast(ids, true).map(StoredPosition::position);
     }
 
     /** Runs the steps of a takeover that change nothing, and fails as the takeover would. */

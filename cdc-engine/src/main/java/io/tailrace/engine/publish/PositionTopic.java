@@ -42,8 +42,13 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
      * @throws StartRefused if the position cannot be parsed, is blocked, or was written with another partition count
      */
     Optional<StoredPosition> readLast(EngineTopics.TopicIds ids) {
+        return readLast(ids, false);
+    }
+
+    /** @param mayBeTooLow whether this count may be a guess, as for a principal that cannot read the stored one */
+    Optional<StoredPosition> readLast(EngineTopics.TopicIds ids, boolean mayBeTooLow) {
         Optional<StoredPosition> last = read();
-        last.ifPresent(stored -> requireUsable(stored, ids));
+        last.ifPresent(stored -> requireUsable(stored, ids, mayBeTooLow));
         return last;
     }
 
@@ -101,7 +106,7 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
         }
     }
 
-    private void requireUsable(StoredPosition stored, EngineTopics.TopicIds ids) {
+    private void requireUsable(StoredPosition stored, EngineTopics.TopicIds ids, boolean mayBeTooLow) {
         if (stored.isBlocked()) {
             throw new StartRefused(("Slot %s must not be captured to this cluster, because 'tailrace topics grow' or"
                             + " 'tailrace topics move' has blocked its position. Repeat that verb if it was interrupted."
@@ -113,7 +118,7 @@ record PositionTopic(KafkaConfig kafka, String topic, String slot, int partition
         boolean hasSameTopics = position.resourceIds().rawEvents().equals(ids.rawEvents())
                 && position.resourceIds().rawCommands().equals(ids.rawCommands());
         // A first start may have stated too many partitions. In a later epoch, this engine has missed a growth.
-        boolean mayLower = position.epoch() == WalPosition.FIRST_EPOCH;
+        boolean mayLower = mayBeTooLow || position.epoch() == WalPosition.FIRST_EPOCH;
         if (hasSameTopics && (mapped < partitions || (mapped > partitions && !mayLower))) {
             throw new StartRefused(("topics.partitions is %1$s, but the engine has mapped keys to %2$s partitions."
                             + " Another count breaks the order of keys. Set topics.partitions to %2$s")

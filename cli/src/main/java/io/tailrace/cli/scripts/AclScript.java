@@ -21,9 +21,18 @@ public final class AclScript {
      * @param principals gives a name without {@code User:}
      */
     public static String of(TailraceConfig config, List<String> subscriptions, Function<User, String> principals) {
+        return of(config, new PartAcls(config, subscriptions, principals).list());
+    }
+
+    /** Writes the further rights that the owner needs for the verbs {@code topics}. */
+    public static String forTopicsVerbs(TailraceConfig config, Function<User, String> principals) {
+        return of(config, new PartAcls(config, List.of(), principals).listForTopicsVerbs());
+    }
+
+    private static String of(TailraceConfig config, List<Acl> all) {
         StringBuilder script = new StringBuilder(
                 "# The ACLs of namespace %s.\n%s".formatted(config.namespace(), Shell.preamble(config)));
-        for (List<Acl> ofPrincipal : groups(new PartAcls(config, subscriptions, principals).list(), Acl::principal)) {
+        for (List<Acl> ofPrincipal : groups(all, Acl::principal)) {
             script.append('\n');
             Collection<List<Acl>> byResource = groups(ofPrincipal, acl -> List.of(acl.type(), acl.resource()));
             groups(byResource, AclScript::commandWithoutNames).forEach(alike -> script.append(command(alike)));

@@ -58,6 +58,20 @@ final class PartAcls {
         if (config.topics().autoCreate()) {
             creation();
         }
+        return withoutCovered();
+    }
+
+    /** Lists what the owner needs only while it runs {@code topics grow} or {@code topics move}. */
+    List<Acl> listForTopicsVerbs() {
+        allow(OWNER, "Read Write Create Delete Alter DescribeConfigs", TOPIC, everything);
+        destinations.forEach(name -> allow(OWNER, "Read Create DescribeConfigs", TOPIC, name));
+        readSenders(OWNER);
+        allow(OWNER, "Read", GROUP, everything);
+        allow(OWNER, "Write", TRANSACTIONAL_ID, everything);
+        return withoutCovered();
+    }
+
+    private List<Acl> withoutCovered() {
         return acls.stream()
                 .filter(acl -> acls.stream().noneMatch(other -> other.covers(acl)))
                 .toList();

@@ -63,8 +63,17 @@ final class ConfigPrintVerb extends Verb {
             description = "A subscription that only an application declares. Repeat it for each.")
     private List<String> declared = List.of();
 
+    @Option(
+            names = "--topics-verbs",
+            description =
+                    "With acls: print instead the rights that the owner needs for `topics grow` and `topics move`.")
+    private boolean isForTopicsVerbs;
+
     @Override
     public Integer call() {
+        if (isForTopicsVerbs && script != Script.ACLS) {
+            throw new UsageError("--topics-verbs applies only to acls");
+        }
         users.forEach(ConfigPrintVerb::checkUser);
         declared.forEach(ConfigPrintVerb::checkSubscription);
         TailraceConfig loadedConfig = config.read();
@@ -75,7 +84,10 @@ final class ConfigPrintVerb extends Verb {
         out().print(UsageError.ifInvalid(() -> switch (script) {
             case ROLES -> roles.createScript(source(loadedConfig).database());
             case GRANTS -> roles.grantScript(source(loadedConfig).tables());
-            case ACLS -> AclScript.of(loadedConfig, subscriptions, this::name);
+            case ACLS ->
+                isForTopicsVerbs
+                        ? AclScript.forTopicsVerbs(loadedConfig, this::name)
+                        : AclScript.of(loadedConfig, subscriptions, this::name);
             case TOPICS -> TopicScript.of(loadedConfig, subscriptions);
         }));
         if (script == Script.ACLS) {

@@ -116,9 +116,7 @@ public final class DueIndex implements LaneTimers {
         } else if (!previous.equals(position)) {
             store.delete(previous);
         }
-        pointers.put(
-                pointerKey(source, command.rowId()),
-                pointers.value().writeString(source).writeBytes(position));
+        pointers.put(pointerKey(source, command.rowId()), pointerValue(source, position));
         store.put(position, DueCodec.value(command.record()));
         fullScan.include(position, command.at());
     }
@@ -196,8 +194,21 @@ public final class DueIndex implements LaneTimers {
         return found;
     }
 
-    private ByteWriter pointerKey(String source, String rowId) {
-        return pointers.key().writeString(source).writeString(rowId);
+    /** Returns the entry of the history that {@link #add} writes for a command. */
+    static ByteStore.Entry pointerTo(DueEntry.Command command) {
+        return new ByteStore.Entry(
+                pointerKey(command.source(), command.rowId()).toBytes(),
+                pointerValue(command.source(), DueCodec.position(command)).toBytes());
+    }
+
+    private static ByteWriter pointerKey(String source, String rowId) {
+        return HistorySection.key(HistorySection.Section.SCHEDULED_COMMANDS)
+                .writeString(source)
+                .writeString(rowId);
+    }
+
+    private static ByteWriter pointerValue(String source, Bytes position) {
+        return HistorySection.newValue().writeString(source).writeBytes(position);
     }
 
     @Override

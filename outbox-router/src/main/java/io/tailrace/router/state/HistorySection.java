@@ -29,13 +29,21 @@ public record HistorySection(ByteStore store, Section section) {
     }
 
     /** Starts a key. */
-    @SuppressWarnings("EnumOrdinal") // The ordinal is stored: never reorder the constants.
     public ByteWriter key() {
+        return key(section);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The ordinal is stored: never reorder the constants.
+    static ByteWriter key(Section section) {
         return new ByteWriter(96).writeByte(section.ordinal() + 1);
     }
 
     /** Starts a value. */
     public ByteWriter value() {
+        return newValue();
+    }
+
+    static ByteWriter newValue() {
         return new ByteWriter(128).writeByte(FORMAT_VERSION);
     }
 

@@ -53,6 +53,11 @@ public record TopicsConfig(
         this(partitions, replication, minInsyncReplicas, autoCreate, maxMessageBytes, rawRetention, true);
     }
 
+    public TopicsConfig withPartitions(int count) {
+        return new TopicsConfig(
+                count, replication, minInsyncReplicas, autoCreate, maxMessageBytes, rawRetention, history);
+    }
+
     /** Returns the record size limit of the due, retry, redelivery, dead letter and audit topics. */
     public int maxCarriedBytes() {
         return maxMessageBytes + OVERHEAD_BYTES;

@@ -103,6 +103,11 @@ public record Topics(Namespace namespace) {
         return prefixed("operations-history");
     }
 
+    /** The topic that holds the dead letters while {@code tailrace topics grow} creates their topics again. */
+    public String savedDeadLetters() {
+        return prefixed("operations-growth");
+    }
+
     /** The topic of the engine's WAL positions: compacted, and keyed by slot. */
     public String positions() {
         return prefixed("positions");

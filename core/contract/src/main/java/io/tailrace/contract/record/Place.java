@@ -14,7 +14,7 @@ import java.util.Optional;
  * <p>Headers use the readable form {@code <epoch>:<offset>}. Tables store {@link #packed()}, which sorts the same way;
  * a single {@code bigint} keeps indexes and comparisons simple.
  *
- * @param epoch incremented when a raw topic is recreated, 0 to {@value #MAX_EPOCH}
+ * @param epoch incremented when a raw topic is recreated or grows, 0 to {@value #MAX_EPOCH}
  * @param offset 0 to {@value #MAX_OFFSET}
  */
 public record Place(int epoch, long offset) implements Comparable<Place> {

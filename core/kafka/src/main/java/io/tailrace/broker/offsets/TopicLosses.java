@@ -58,7 +58,8 @@ public record TopicLosses(TailraceConfig config) {
         for (String topic : trackedTopics(channels, generations.keySet())) {
             TopicGeneration generation = generations.get(topic);
             for (SourceConfig source : config.sources()) {
-                int last = Integer.parseInt(reconciled.getOrDefault(topic + "/" + source.name(), "0"));
+                String moved = reconciled.getOrDefault(topic + "/", "0");
+                int last = Integer.parseInt(reconciled.getOrDefault(topic + "/" + source.name(), moved));
                 if (generation != null && generation.number() > last) {
                     losses.add(new Loss(topic, source.name(), generation.number()));
                 }
@@ -89,6 +90,16 @@ public record TopicLosses(TailraceConfig config) {
         losses.forEach(
                 loss -> generations.put(loss.topic() + "/" + loss.source(), Integer.toString(loss.generation())));
         new OperationsTopic(config).write(PREFIX, generations);
+    }
+
+    /**
+     * Declares that a generation, which a verb is about to store, is no loss. A mark without a source covers the sources
+     * that are added later.
+     */
+    public void markMoved(String topic, int generation) {
+        markReconciled(Stream.concat(config.sources().stream().map(SourceConfig::name), Stream.of(""))
+                .map(source -> new Loss(topic, source, generation))
+                .toList());
     }
 
     /** Includes the dead letters of events and the router's changelogs, although they cannot be restored whole. */

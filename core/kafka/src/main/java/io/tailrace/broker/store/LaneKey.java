@@ -48,6 +48,11 @@ public record LaneKey(String channel, String source, LaneType type, String key) 
         return DIGEST_PREFIX + Sha256.hex(key);
     }
 
+    /** Whether {@link #key} may stand for a longer one. An application's key can look the same. */
+    public boolean mayBeDigest() {
+        return key.startsWith(DIGEST_PREFIX);
+    }
+
     /** Returns the lane in which rows without a key wait for a destination. */
     public static LaneKey ofDestination(String channel, String source, String topic) {
         return new LaneKey(channel, source, LaneType.DESTINATION, topic);

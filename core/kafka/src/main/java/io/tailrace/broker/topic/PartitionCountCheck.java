@@ -104,7 +104,7 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
         int configured = config.topics().partitions();
         if (original != configured) {
             throw new StartRefused(("topics.partitions is %1$d, but this installation maps keys to %2$d partitions."
-                            + " Another count breaks the order of keys. Set topics.partitions to %2$d")
+                            + " Another count breaks the order of keys. Set topics.partitions to %2$d, or raise the count with: tailrace topics grow")
                     .formatted(configured, original));
         }
     }

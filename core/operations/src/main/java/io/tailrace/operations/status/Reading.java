@@ -1,6 +1,7 @@
 package io.tailrace.operations.status;
 
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.operations.OperationFailedException;
 import java.util.Optional;
 import java.util.function.Function;
@@ -26,7 +27,7 @@ public record Reading<T>(Optional<T> value, Optional<String> error) {
     static <T> Reading<T> attempt(Optional<String> earlierError, Supplier<T> read) {
         try {
             return earlierError.isPresent() ? failed(earlierError.get()) : of(read.get());
-        } catch (OperationFailedException | KafkaException e) {
+        } catch (OperationFailedException | KafkaException | StartRefused e) {
             return failed(e.getMessage() + KafkaErrors.advice(e));
         }
     }

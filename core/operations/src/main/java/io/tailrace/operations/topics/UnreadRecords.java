@@ -41,7 +41,8 @@ public record UnreadRecords(RecordMover mover, int from, int to) {
                 record -> isFor(reader, record) && isUnfinished.test(record) ? copiesOf(reader, record) : List.of());
     }
 
-    private static boolean isFor(Inventory.Reader reader, ConsumerRecord<byte[], byte[]> record) {
+    /** Whether the reader takes the record. */
+    public static boolean isFor(Inventory.Reader reader, ConsumerRecord<byte[], byte[]> record) {
         return reader.source().isEmpty()
                 || reader.source().get().equals(KafkaHeaders.text(record, HeaderName.CE_SOURCE));
     }

@@ -48,6 +48,10 @@ final class SetupRun {
                         broker.runScript(parts.runStep("Creating topics"), "kafka-topics.sh", TopicCommand::main);
                     }
                     runWorkload(new SetupWorkload(database, broker, parts), parts);
+                    if (setup.has(SetupTrait.TLS) && problems.isEmpty()) {
+                        broker.runScript(parts.runStep("Growing and moving"), "kafka-acls.sh", AclCommand::main);
+                        parts.runCli(RightsPage.OWNER, "topics grow --to 4");
+                    }
                 }
                 if (setup.has(SetupTrait.TLS)) {
                     new ProductionPage(programs, database, broker).follow();

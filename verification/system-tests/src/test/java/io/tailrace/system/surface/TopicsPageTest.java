@@ -10,6 +10,7 @@ import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.topics.DeadLetterMove;
 import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.testkit.ReferencePage;
 import java.io.IOException;
@@ -46,6 +47,7 @@ class TopicsPageTest {
         topics.addAll(RouterTopology.changelogs(config));
         topics.add(new HistoryTopic(config).spec());
         topics.add(OffsetJournal.spec(config));
+        topics.add(DeadLetterMove.temporaryTopic(config, config.topics().maxCarriedBytes()));
         List<List<String>> rows = topics.stream().map(this::row).toList();
 
         assertThat(page.rows(SETTINGS)).containsExactlyInAnyOrderElementsOf(rows);
@@ -66,7 +68,8 @@ class TopicsPageTest {
                         namespace.engineTransactionalId("<slot>"),
                         namespace.routerApplicationId() + "-<process>-<thread>",
                         namespace.replayTransactionalId("<channel>"),
-                        namespace.replayTransactionalId("job.<channel>"));
+                        namespace.replayTransactionalId("job.<channel>"),
+                        namespace.moverTransactionalId());
     }
 
     /** Finds a name that was added to {@link Topics} or {@link Namespace}, but not to the page. */

@@ -119,6 +119,10 @@ public record ReplayJob(
         return new ReplayJob(request, selection, startedAt, updatedAt, state, detail, newProgress, isOnServer);
     }
 
+    ReplayJob with(ReplaySelection newSelection) {
+        return new ReplayJob(request, newSelection, startedAt, updatedAt, state, detail, progress, isOnServer);
+    }
+
     ReplayJob onServer(boolean isServer) {
         return new ReplayJob(request, selection, startedAt, updatedAt, state, detail, progress, isServer);
     }

@@ -28,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
@@ -197,6 +198,15 @@ public final class ReplayJobs implements AutoCloseable {
                 .filter(letter -> !job.channel().equals(Topics.EVENTS)
                         || letter.headers().text(HeaderName.REPLAY_ID).equals(Optional.of(job.id())))
                 .toList();
+    }
+
+    /** Lets the jobs find their letters after those were moved to this many partitions. No job may run. */
+    public void onDeadLettersMoved(int partitions) {
+        store.jobs().stream().collect(Collectors.groupingBy(ReplayJob::channel)).forEach((channel, jobs) -> {
+            try (ReplayStore.Writer writer = store.takeOver(channel)) {
+                jobs.forEach(job -> writer.save(job.with(job.selection().withAnyOffsets(partitions)), null));
+            }
+        });
     }
 
     /** Stops a job of any process. The rows of its current step still run. */

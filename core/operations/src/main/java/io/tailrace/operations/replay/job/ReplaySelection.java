@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -44,6 +45,13 @@ public record ReplaySelection(
                 sorted.isEmpty()
                         ? ""
                         : PageCursor.of(sorted.get(sorted.size() - 1)).encode());
+    }
+
+    /** Returns a copy that relies on the time of the failures alone, because the letters have got other offsets. */
+    ReplaySelection withAnyOffsets(int partitions) {
+        Map<Integer, Long> any =
+                IntStream.range(0, partitions).boxed().collect(Collectors.toMap(each -> each, each -> Long.MAX_VALUE));
+        return new ReplaySelection(channel, filter, any, lastFailureMs, lastLetter);
     }
 
     boolean isBeforeCutoff(DeadLetter letter) {
