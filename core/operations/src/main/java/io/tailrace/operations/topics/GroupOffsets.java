@@ -1,6 +1,5 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
@@ -84,7 +83,7 @@ public record GroupOffsets(Admin admin, Inventory inventory) {
     public void moveToCopies(int partitions, ToLongFunction<TopicPartition> ends) {
         int from = inventory.config().topics().partitions();
         for (String group : inventory.groups()) {
-            Set<String> started = AdminCalls.committedOffsets(admin, group).keySet().stream()
+            Set<String> started = GroupProgress.read(admin, group).partitions().keySet().stream()
                     .map(TopicPartition::topic)
                     .filter(topicsOf(group)::contains)
                     .collect(Collectors.toSet());

@@ -326,7 +326,9 @@ class GrowTest {
         // It reports rows that wait for their destination.
         await("router")
                 .atMost(TIMEOUT)
-                .until(() -> pipeline.health(ROUTER), health -> health.isReady() || health.detail().contains("events.down"));
+                .until(
+                        () -> pipeline.health(ROUTER),
+                        health -> health.isReady() || health.detail().contains("events.down"));
         await("executor").atMost(TIMEOUT).until(() -> pipeline.health(EXECUTOR).isReady());
     }
 

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.SyncProducer;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
@@ -34,6 +35,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -142,6 +144,30 @@ class ReplayJobsTest {
             tables.updateCommand(2, COMPLETE);
             assertThat(end(second, job)).startsWith("DONE 2 succeeded");
         }
+    }
+
+    @Test
+    @Tag("long")
+    void stoppedJobFindsItsLettersAtOtherOffsets(Stack stack) throws Exception {
+        deadCommands(2);
+        String job = start(COMMANDS);
+        awaitPending(1);
+        jobs.stop(job, "first");
+        tables.updateCommand(1, COMPLETE);
+        assertThat(end(jobs, job)).startsWith("STOPPED");
+        try (SyncProducer producer = new SyncProducer(tables.config)) {
+            producer.write(stack.reader().read(tables.config.topicNames().deadLetters(COMMANDS)).stream()
+                    .map(each -> new ProducerRecord<>(
+                            each.topic(), each.partition(), each.timestamp(), each.key(), each.value(), each.headers()))
+                    .toList());
+        }
+
+        jobs.onDeadLettersMoved(tables.config.topics().partitions());
+        jobs.resume(job, "first");
+
+        awaitPending(1);
+        tables.updateCommand(2, COMPLETE);
+        assertThat(end(jobs, job)).startsWith("DONE 2 succeeded");
     }
 
     @Test
