@@ -188,7 +188,7 @@ public final class SubscriptionRenamer {
                         admin,
                         config.kafka().bootstrapServers(),
                         config.topics().autoCreate())
-                .ensure(new TopicCatalog(fitted.topicNames(), fitted.topics()).restorableTopics(to));
+                .ensure(new TopicCatalog(fitted).restorableTopics(to));
     }
 
     private void handOver(TailraceConfig one, Admin admin) {

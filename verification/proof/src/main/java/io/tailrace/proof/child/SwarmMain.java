@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * Main class of a child JVM that runs an executor with a name for each combination of features. Arguments: {@link
- * ChildSettings#arguments}, and whether the executor has {@link SwarmTenants}.
+ * ChildSettings#arguments}, whether the executor has {@link SwarmTenants}, and how often the subscriptions were renamed.
  */
 public final class SwarmMain {
 
@@ -117,9 +117,14 @@ public final class SwarmMain {
         return isLimited ? "swarm.hooked.limited" : "swarm.hooked.free";
     }
 
+    /** The name of {@link #SUBSCRIPTION} or {@link #HOOKED} after that many renames. */
+    public static String renamed(String subscription, int renames) {
+        return renames == 0 ? subscription : subscription + "-" + renames;
+    }
+
     /** The configuration of an operator, who needs no webhook. */
-    public static TailraceConfig config(ChildSettings common) {
-        return ChildSettings.read(file(common));
+    public static TailraceConfig config(ChildSettings common, int renames) {
+        return ChildSettings.read(file(common, renames));
     }
 
     /** The configuration of an application that has only the subscription {@link #LATE}. */
@@ -128,7 +133,9 @@ public final class SwarmMain {
                 common.file().set("subscriptions." + LATE, Map.of("events", List.of("swarm.*"), "workers", 2)));
     }
 
-    private static ConfigTree file(ChildSettings common) {
+    private static ConfigTree file(ChildSettings common, int renames) {
+        String handled = renamed(SUBSCRIPTION, renames);
+        String hooked = renamed(HOOKED, renames);
         Map<String, String> stops = Map.of("on-dead-letter", "halt-key");
         return common.file()
                 .set("executor.external-lease", LEASE)
@@ -137,7 +144,7 @@ public final class SwarmMain {
                 .set("inbound." + INBOUND + ".topics", List.of(SENDER_TOPIC))
                 .set("executor.retry-by-name", Map.of("swarm.free.stops.*", stops, "swarm.limited.stops.*", stops))
                 .set(
-                        "subscriptions." + SUBSCRIPTION,
+                        "subscriptions." + handled,
                         Map.of(
                                 "events",
                                 List.of("swarm.free.*", LIMITED),
@@ -145,16 +152,16 @@ public final class SwarmMain {
                                 RETRY,
                                 "on-dead-letter",
                                 "halt-key"))
-                .set("subscriptions." + HOOKED + ".events", List.of("swarm.hooked.*"))
-                .set("subscriptions." + HOOKED + ".retry", RETRY)
-                .set("subscriptions." + HOOKED + ".on-dead-letter", "halt-key")
+                .set("subscriptions." + hooked + ".events", List.of("swarm.hooked.*"))
+                .set("subscriptions." + hooked + ".retry", RETRY)
+                .set("subscriptions." + hooked + ".on-dead-letter", "halt-key")
                 .set(
                         "limits.swarm-hooked",
-                        Map.of("subscription", HOOKED, "events", List.of(hookedName(true)), "rate", RATE))
+                        Map.of("subscription", hooked, "events", List.of(hookedName(true)), "rate", RATE))
                 .set("limits.swarm-commands", Map.of("commands", List.of(LIMITED), "rate", RATE, "per", "tenant"))
                 .set(
                         "limits.swarm-events",
-                        Map.of("subscription", SUBSCRIPTION, "events", List.of(LIMITED), "rate", RATE));
+                        Map.of("subscription", handled, "events", List.of(LIMITED), "rate", RATE));
     }
 
     /** Runs until the JVM is killed or the executor fails. */
@@ -162,19 +169,20 @@ public final class SwarmMain {
         ParentChannel.open();
         Clock clock = Clock.systemUTC();
         ChildSettings common = ChildSettings.parse(arguments);
+        int renames = Integer.parseInt(arguments[4]);
         SqlRunner database = new SqlRunner("jdbc:postgresql://127.0.0.1:%s/%s?user=postgres"
                 .formatted(common.postgresPort(), ChildSettings.DATABASE));
         Handlers.Builder handlers = Handlers.builder()
                 .add(new OfCommands(database, clock, false))
                 .add(new OfCommands(database, clock, true))
-                .add(new OfEvents(database, clock, SUBSCRIPTION));
+                .add(new OfEvents(database, clock, renamed(SUBSCRIPTION, renames)));
         if (Boolean.parseBoolean(arguments[3])) {
             SwarmTenants.addTo(handlers, database.jdbcUrl());
         }
         String url = SwarmReceiver.start(database, clock);
-        TailraceConfig config = ChildSettings.read(file(common)
+        TailraceConfig config = ChildSettings.read(file(common, renames)
                 .set(
-                        "subscriptions." + HOOKED + ".webhook",
+                        "subscriptions." + renamed(HOOKED, renames) + ".webhook",
                         Map.<String, Object>of("url", url, "allow-private", true)));
         CommandExecutor executor = new CommandExecutor(config, handlers.build(), new SimpleMeterRegistry(), clock);
         executor.start();

@@ -51,10 +51,9 @@ final class SwarmOperator implements AutoCloseable {
         RECONCILE,
         ERASE,
         SEEK,
-        RESTART
+        RESTART,
+        RENAME
     }
-
-    static final List<String> CHANNELS = List.of(Topics.COMMANDS, SwarmMain.SUBSCRIPTION, SwarmMain.HOOKED);
 
     /** People mostly deal with the rows that are stuck. */
     private static final int CANDIDATES = 4;
@@ -67,8 +66,7 @@ final class SwarmOperator implements AutoCloseable {
             SELECT FROM (SELECT id, tenant_id FROM tailrace.internal_command UNION ALL SELECT id, tenant_id FROM tailrace.outbox) r
             WHERE id = '%s' AND tenant_id IS DISTINCT FROM '%s'""";
 
-    private static final String PAUSE_OR_RESUME = "SELECT tailrace.%1$s_commands('swarm.*'), tailrace.%1$s_events('"
-            + SwarmMain.SUBSCRIPTION + "'), tailrace.%1$s_events('" + SwarmMain.HOOKED + "')";
+    private static final String PAUSE_OR_RESUME = "SELECT tailrace.%1$s_commands('swarm.*'), tailrace.%1$s_events('%2$s'), tailrace.%1$s_events('%3$s')";
 
     private static final List<String> SCHEDULE_FUNCTIONS =
             List.of("pause_schedule", "resume_schedule", "run_schedule_now");
@@ -80,9 +78,10 @@ final class SwarmOperator implements AutoCloseable {
     private final SwarmSender sender;
     private final SwarmDeleter deleter;
     private final Random random;
-    private final TailraceConfig config;
-    private final DeadLetterAdmin deadLetters;
+    private final SwarmNames names;
     private final List<ProofProcess> executors = new ArrayList<>();
+    private TailraceConfig config;
+    private DeadLetterAdmin deadLetters;
     private int requests;
 
     /** Starts two executors, and waits until they run. */
@@ -94,7 +93,8 @@ final class SwarmOperator implements AutoCloseable {
         this.sender = sender;
         this.random = random;
         this.deleter = new SwarmDeleter(connection, ledger, random);
-        this.config = SwarmMain.config(testbed.childSettings());
+        this.names = new SwarmNames(testbed);
+        this.config = names.config();
         this.deadLetters = new DeadLetterAdmin(config);
         executors.addAll(List.of(start(0), start(1)));
         executors.forEach(executor -> executor.awaitReport(Health.State.READY.name()));
@@ -107,7 +107,7 @@ final class SwarmOperator implements AutoCloseable {
                 "swarm-executor-" + number,
                 SwarmMain.class,
                 "192m",
-                testbed.childSettings().arguments(number == 0));
+                testbed.childSettings().arguments(number == 0, names.renames()));
     }
 
     /** Returns whether the action found something to act on. */
@@ -132,7 +132,7 @@ final class SwarmOperator implements AutoCloseable {
             case DELETE -> run(locker, "ROLLBACK") && deleter.deleteRow(id);
             case DELETE_TENANT -> deleteTenant();
             case LOCK -> run(locker, random.nextInt(4) == 0 ? "ROLLBACK" : LOCK.formatted(id));
-            case PAUSE -> run(connection, PAUSE_OR_RESUME.formatted(pick(List.of("pause", "resume"))));
+            case PAUSE -> pauseOrResume(pick(List.of("pause", "resume")));
             case STEER_SCHEDULE ->
                 run(connection, "SELECT tailrace.%s('%s')".formatted(pick(SCHEDULE_FUNCTIONS), SwarmWorkload.SCHEDULE));
             case REPLAY -> replayAll();
@@ -146,6 +146,7 @@ final class SwarmOperator implements AutoCloseable {
             case ERASE -> erase(id);
             case SEEK -> seek();
             case RESTART -> restart(random.nextInt(executors.size()));
+            case RENAME -> rename();
         };
     }
 
@@ -270,9 +271,34 @@ final class SwarmOperator implements AutoCloseable {
         return true;
     }
 
+    /** Kills the executors, so that the new names also take over leases and unfinished records. */
+    private boolean rename() {
+        if (!executors.stream().allMatch(executor -> executor.hasReported(Health.State.READY.name()))) {
+            return false;
+        }
+        executors.forEach(ProofProcess::kill);
+        names.rename(this::request);
+        config = names.config();
+        deadLetters = new DeadLetterAdmin(config);
+        executors.clear();
+        executors.addAll(List.of(start(0), start(1)));
+        return true;
+    }
+
+    /** All channels that there have been. */
+    List<String> allChannels() {
+        return names.allChannels();
+    }
+
+    private boolean pauseOrResume(String verb) throws SQLException {
+        return run(
+                connection,
+                PAUSE_OR_RESUME.formatted(verb, names.of(SwarmMain.SUBSCRIPTION), names.of(SwarmMain.HOOKED)));
+    }
+
     private boolean onDeadLetter(DeadLetterVerb verb, Consequence consequence) throws SQLException {
         boolean isDone = false;
-        for (String channel : CHANNELS) {
+        for (String channel : names.channels()) {
             List<String> dead = deadRows(channel);
             if (!dead.isEmpty()) {
                 String id = pick(dead);
@@ -290,7 +316,7 @@ final class SwarmOperator implements AutoCloseable {
     /** Mends the cause of every dead row, and replays those whose dead letter has been written. */
     boolean replayAll() throws SQLException {
         boolean isDone = false;
-        for (String channel : CHANNELS) {
+        for (String channel : names.channels()) {
             List<String> dead = mendDeadRows(channel);
             if (dead.isEmpty()) {
                 continue;
@@ -314,7 +340,7 @@ final class SwarmOperator implements AutoCloseable {
     /** The tenants share their keys, so the rows that this frees may wait behind another tenant's dead letter next. */
     private boolean replayTenant(String tenant) throws SQLException {
         boolean isDone = false;
-        for (String channel : CHANNELS) {
+        for (String channel : names.channels()) {
             mendDeadRows(channel);
             DeadLetterFilter filter = DeadLetterFilter.ALL.withTenant(Optional.of(tenant));
             for (Replay.LetterResult result :
@@ -357,7 +383,7 @@ final class SwarmOperator implements AutoCloseable {
     /** Releases the locks and ends the pauses. */
     void endTrouble() throws SQLException {
         locker.rollback();
-        run(connection, PAUSE_OR_RESUME.formatted("resume"));
+        pauseOrResume("resume");
     }
 
     void requireExecutorsAlive() {

@@ -52,6 +52,7 @@ public final class SwarmRounds {
                 SwarmSender sender = new SwarmSender(testbed)) {
             SwarmLedger ledger = new SwarmLedger(connection);
             SwarmContracts.insertViolation(connection, ledger);
+            List<String> channels;
             try (SwarmOperator operator =
                     new SwarmOperator(testbed, connection, ledger, sender, new Random(random.nextLong()))) {
                 Deque<List<Feature>> featureHands = new ArrayDeque<>();
@@ -70,20 +71,21 @@ public final class SwarmRounds {
 
                 } while (drain(operator) && round < rounds);
                 verdict.put("swarmRounds", round);
+                channels = operator.allChannels();
             }
             verdict.put("swarmReceived", sender.sent());
             verdict.put("swarmActions", performed.byKey());
             LateSubscription.addChecks(testbed, ledger, supervise, verdict);
             SwarmContracts.addCheck(testbed, supervise, verdict);
-            readDeadLetters(ledger);
+            readDeadLetters(ledger, channels);
             ledger.addChecks(verdict);
         }
     }
 
     /** Reads the topics themselves, which still have the dead letters that were replayed, discarded or erased. */
-    private void readDeadLetters(SwarmLedger ledger) throws SQLException {
+    private void readDeadLetters(SwarmLedger ledger, List<String> channels) throws SQLException {
         List<Headers> letters = new ArrayList<>();
-        try (TopicScan scan = testbed.scan(SwarmOperator.CHANNELS.stream()
+        try (TopicScan scan = testbed.scan(channels.stream()
                 .map(testbed.config.topicNames()::deadLetters)
                 .toList())) {
             testbed.readToEnd(scan, record -> {

@@ -1,5 +1,8 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.header.HeaderName;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.config.EngineConfig;
@@ -116,6 +119,7 @@ public final class SimulatedRouter implements AutoCloseable {
     private final Path directory;
     private final SimulatedStores stores;
     private RouterOptions options;
+    private List<String> subscriptions = List.of(SUBSCRIPTION);
     private Properties settings = new Properties();
     private @Nullable TopologyTestDriver driver;
     private SimulatedStores.@Nullable DirectorySnapshot staleDirectory;
@@ -182,6 +186,20 @@ public final class SimulatedRouter implements AutoCloseable {
         close();
         broker.onRouterRestart();
         options = next;
+    }
+
+    /** Deletes the subscription's state, as a router without it does on request, and then configures it again. */
+    public void forgetSubscription() {
+        subscriptions = List.of();
+        restart(options);
+        Headers request = Headers.builder()
+                .put(HeaderName.KIND, RecordKind.CONTROL.text())
+                .put(HeaderName.CONTROL, ControlAction.FORGET.text())
+                .put(HeaderName.SUBSCRIPTION, SUBSCRIPTION)
+                .build();
+        process(new TopicRecord(TOPICS.retry(Topics.EVENTS), Bytes.utf8("forget"), null, request), 0);
+        subscriptions = List.of(SUBSCRIPTION);
+        restart(options);
     }
 
     public RouterOptions options() {
@@ -297,7 +315,7 @@ public final class SimulatedRouter implements AutoCloseable {
                 new RecordRedactor(RedactConfig.NONE.secrets(), topics, options.maxMessageBytes(), false, List.of()),
                 new DeadLetterFormat(options.maxMessageBytes() + TopicsConfig.OVERHEAD_BYTES, false));
         RouterContext routerContext =
-                new RouterContext(topics, List.of(SUBSCRIPTION), decider, rules, METRICS, clock, any -> true);
+                new RouterContext(topics, subscriptions, decider, rules, METRICS, clock, any -> true);
         return new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, Instant.ofEpochMilli(0));
     }
 

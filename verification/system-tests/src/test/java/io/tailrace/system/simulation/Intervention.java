@@ -130,6 +130,14 @@ interface Intervention extends SimulationStep {
         }
     }
 
+    /** An operator runs {@code subscriptions rename}. */
+    record Rename() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) throws SQLException {
+            new SimulatedRenamer(world).run();
+        }
+    }
+
     /** Upkeep makes a pass, which looks for overdue commands. */
     record Upkeep() implements Intervention {
         @Override

@@ -39,6 +39,7 @@ final class ScenarioGenerator {
     private final List<String> scripts;
     private final boolean hasScheduledRows;
     private final boolean hasLateReplies;
+    private final boolean hasRenames;
     private final int maxBurst;
     private final int longestPass;
     private int rows;
@@ -50,6 +51,7 @@ final class ScenarioGenerator {
         this.scripts = nonEmptySubset(List.of(SCRIPTS));
         this.hasScheduledRows = random.nextBoolean();
         this.hasLateReplies = random.nextBoolean();
+        this.hasRenames = seed % 3 == 0;
         this.longestPass = random.nextBoolean() ? 1 : TIMES.size() - 1;
         this.maxBurst = isSmall ? 5 : pick(new Integer[] {1, 3, 8});
     }
@@ -67,6 +69,9 @@ final class ScenarioGenerator {
         troubles.addAll(isSmall ? draw(faults(atLeastOnce), random.nextInt(2)) : subset(faults(atLeastOnce), 3));
         if (hasEvents && random.nextBoolean()) {
             troubles.add(() -> new SimulationStep.AddPartitions(2 + random.nextInt(2)));
+        }
+        if (hasEvents && hasRenames) {
+            troubles.add(Intervention.Rename::new);
         }
         List<SimulationStep> steps = new ArrayList<>();
         if (random.nextInt(4) == 0) {

@@ -84,6 +84,10 @@ final class SimulatedExecutor {
         Objects.requireNonNull(topics.get(channel.source())).readable().forEach(List::clear);
     }
 
+    void loseRedeliveries() {
+        Objects.requireNonNull(topics.get(channel.redelivery())).readable().forEach(List::clear);
+    }
+
     InFlightRows inFlight() {
         Set<String> keys = new HashSet<>();
         Set<UUID> ids = new HashSet<>();

@@ -30,6 +30,7 @@ final class SimulatedOperator {
     private final SimulatedPipeline world;
     private final SimulatedDatabase locker;
     private final SourceConfig source;
+    private boolean hasDeletedInboxRows;
 
     SimulatedOperator(SimulatedPipeline world, SimulatedDatabase locker, SourceConfig source) {
         this.world = world;
@@ -86,10 +87,15 @@ final class SimulatedOperator {
         if (status != null) {
             // The event is still owed to its handler, but only the deleted row knew its place.
             event.requireSubscriptionRow().reordered = true;
+            hasDeletedInboxRows = true;
         }
         if ("DEAD".equals(status)) {
             world.checker().excuseDeadLetter(event.requireSubscriptionRow());
         }
+    }
+
+    boolean hasDeletedInboxRows() {
+        return hasDeletedInboxRows;
     }
 
     void truncate() throws SQLException {

@@ -264,6 +264,10 @@ final class SimulatedPipeline implements AutoCloseable {
         executors.get(0).loseFirstDispatches();
     }
 
+    void loseRedeliveredEvents() {
+        executors.get(1).loseRedeliveries();
+    }
+
     void lowerMessageLimit() {
         router.restart(new RouterOptions(
                 router.options().laneRows(), LOWERED_BYTES, router.options().atLeastOnce()));
