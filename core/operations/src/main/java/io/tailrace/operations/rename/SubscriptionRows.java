@@ -1,6 +1,7 @@
 package io.tailrace.operations.rename;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.PauseKind;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.SubscriptionStartTable;
 import java.sql.Connection;
@@ -30,7 +31,7 @@ final class SubscriptionRows {
 
     private static final String COUNT = """
             SELECT count(*) FILTER (WHERE status = 'PENDING'), count(*) FILTER (WHERE status = 'DEAD'),
-                   (SELECT count(*) FROM %s WHERE subscription = ? AND kind = 'paused')
+                   (SELECT count(*) FROM %s WHERE subscription = ? AND kind = ?)
               FROM %s WHERE subscription = ? AND status IN ('PENDING', 'DEAD')""";
 
     /** The work that is under way. */
@@ -73,6 +74,7 @@ final class SubscriptionRows {
                 COUNT.formatted(pauses, inbox),
                 row -> new Open(row.getLong(1), row.getLong(2), row.getLong(3)),
                 name,
+                PauseKind.PAUSED.text(),
                 name);
     }
 
@@ -94,10 +96,11 @@ final class SubscriptionRows {
         starts.delete(name);
         Sql.run(
                 connection,
-                "SELECT %s(?, name, \"by\", note) FROM %s WHERE subscription = ? AND kind = 'paused'"
+                "SELECT %s(?, name, \"by\", note) FROM %s WHERE subscription = ? AND kind = ?"
                         .formatted(tables.qualified("pause_events"), pauses),
                 successor,
-                name);
+                name,
+                PauseKind.PAUSED.text());
         Sql.run(connection, "DELETE FROM " + pauses + " WHERE subscription = ?", name);
     }
 

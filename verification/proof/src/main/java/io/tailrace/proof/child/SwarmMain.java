@@ -159,9 +159,7 @@ public final class SwarmMain {
                         "limits.swarm-hooked",
                         Map.of("subscription", hooked, "events", List.of(hookedName(true)), "rate", RATE))
                 .set("limits.swarm-commands", Map.of("commands", List.of(LIMITED), "rate", RATE, "per", "tenant"))
-                .set(
-                        "limits.swarm-events",
-                        Map.of("subscription", handled, "events", List.of(LIMITED), "rate", RATE));
+                .set("limits.swarm-events", Map.of("subscription", handled, "events", List.of(LIMITED), "rate", RATE));
     }
 
     /** Runs until the JVM is killed or the executor fails. */

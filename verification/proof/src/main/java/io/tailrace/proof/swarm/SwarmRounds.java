@@ -85,9 +85,8 @@ public final class SwarmRounds {
     /** Reads the topics themselves, which still have the dead letters that were replayed, discarded or erased. */
     private void readDeadLetters(SwarmLedger ledger, List<String> channels) throws SQLException {
         List<Headers> letters = new ArrayList<>();
-        try (TopicScan scan = testbed.scan(channels.stream()
-                .map(testbed.config.topicNames()::deadLetters)
-                .toList())) {
+        try (TopicScan scan = testbed.scan(
+                channels.stream().map(testbed.config.topicNames()::deadLetters).toList())) {
             testbed.readToEnd(scan, record -> {
                 if (record.value() != null) {
                     letters.add(KafkaHeaders.fromKafka(record.headers()));

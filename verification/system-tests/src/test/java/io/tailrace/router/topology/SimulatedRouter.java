@@ -1,8 +1,5 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.contract.record.ControlAction;
-import io.tailrace.contract.record.RecordKind;
-import io.tailrace.contract.header.HeaderName;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.config.EngineConfig;
@@ -16,11 +13,14 @@ import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
