@@ -81,7 +81,7 @@ public final class KafkaClients {
         }
 
         private ByteConsumer(Map<String, Object> settings, Deserializer<byte[]> keys, PollLimit limit) {
-            super(KafkaTimeouts.closingIdleConnections(settings), keys, limit);
+            super(KafkaTimeouts.forConsumer(settings), keys, limit);
             this.limit = limit;
             RefusedLogins.install(settings, this, "delegate", "client", "client");
         }

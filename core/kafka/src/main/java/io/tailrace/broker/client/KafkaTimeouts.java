@@ -111,6 +111,18 @@ public final class KafkaTimeouts {
         return effective;
     }
 
+    /**
+     * As {@link #closingIdleConnections}. Kafka warns of a limit that is below the poll interval, even if the consumer has no
+     * group and so no use for that interval.
+     */
+    static Map<String, Object> forConsumer(Map<String, Object> settings) {
+        Map<String, Object> effective = closingIdleConnections(settings);
+        if (effective.get(ConsumerConfig.GROUP_ID_CONFIG) == null) {
+            effective.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, (int) IDLE.toMillis());
+        }
+        return effective;
+    }
+
     /** The request timeout of the engine's and the router's producers: the user's, or else {@link #REQUEST}. */
     public static int writeRequestMillis(KafkaConfig kafka) {
         long millis = millis(kafka.properties(), ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST.toMillis());

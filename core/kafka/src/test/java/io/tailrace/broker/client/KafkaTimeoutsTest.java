@@ -6,8 +6,10 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.junit.jupiter.api.Test;
 
 @RealParts
@@ -56,5 +58,21 @@ class KafkaTimeoutsTest {
         KafkaTimeouts.limitAdminConnections(settings);
 
         assertThat(settings).containsEntry("connections.max.idle.ms", 12_000L);
+    }
+
+    /** Kafka would otherwise log a warning for each consumer. */
+    @Test
+    void idleLimitOfAConsumerIsNotBelowItsPollInterval() {
+        Map<String, Object> alone = ClientSettings.consumer(new KafkaConfig("nowhere:9092", Map.of()));
+        Map<String, Object> member = new HashMap<>(alone);
+        member.put("group.id", "readers");
+
+        for (Map<String, Object> settings : List.of(alone, member)) {
+            ConsumerConfig config = new ConsumerConfig(KafkaTimeouts.forConsumer(settings));
+            assertThat(config.getLong("connections.max.idle.ms"))
+                    .isGreaterThanOrEqualTo(
+                            config.getInt("max.poll.interval.ms").longValue());
+        }
+        assertThat(KafkaTimeouts.forConsumer(member)).doesNotContainKey("max.poll.interval.ms");
     }
 }
