@@ -29,12 +29,12 @@ import org.apache.kafka.common.config.TopicConfig;
 /** Measures the {@link Footprint} of an {@link OrdinaryService}: a first start, a burst, idle time and restarts. Single use. */
 public final class FootprintTrial {
 
-    public static final String FIRST_START = "first start of all four";
-    public static final String AFTER_BURST = "right after a burst";
-    public static final String MINUTE_LATER = "a minute later";
+    private static final String FIRST_START = "first start of all four";
+    private static final String AFTER_BURST = "right after a burst";
+    private static final String MINUTE_LATER = "a minute later";
     public static final int BURST_ROWS = 40;
 
-    /** Lets the requests that follow a burst or a start pass. */
+    /** Takes in the logins of the background work that follows a start. */
     public static final int SETTLE_SECONDS = 10;
 
     /** Takes in the work that is done once a minute. */
@@ -60,15 +60,13 @@ public final class FootprintTrial {
         countSessions("before a burst");
         System.err.println("a burst, and then idle time");
         service.burst(BURST_ROWS);
-        long burstEnd = System.nanoTime();
         countSessions(AFTER_BURST);
+        Wait.millis(60_000);
+        countSessions(MINUTE_LATER);
 
-        Wait.millis(SETTLE_SECONDS * 1000L);
         int earlier = log.size();
         long idleStart = System.nanoTime();
-        Wait.untilNanoTime(burstEnd + 60_000_000_000L);
-        countSessions(MINUTE_LATER);
-        Wait.untilNanoTime(idleStart + IDLE_SECONDS * 1_000_000_000L);
+        Wait.millis(IDLE_SECONDS * 1000L);
         List<Request> idle = log.since(earlier);
         double seconds = secondsSince(idleStart);
         long connections = partsByListener.keySet().stream()
