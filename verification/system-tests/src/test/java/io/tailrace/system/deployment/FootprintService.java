@@ -61,7 +61,7 @@ final class FootprintService implements AutoCloseable {
         return settings.config();
     }
 
-    /** Starts a process, and waits until its parts are ready. */
+    /** Starts a process, and waits until its parts are ready or stand by. */
     Tailrace start(String process, Map<String, String> clientProperties, PartType... parts) {
         Handlers.Builder handlers = Handlers.builder().add(new EffectHandler());
         for (String name : SUBSCRIPTIONS) {
@@ -83,7 +83,7 @@ final class FootprintService implements AutoCloseable {
                         throw new AssertionError(process + " has failed: " + started.health());
                     }
                 })
-                .until(started::health, health -> health.values().stream().allMatch(Health::isReady));
+                .until(started::health, health -> health.values().stream().allMatch(Health::isAvailable));
         return started;
     }
 

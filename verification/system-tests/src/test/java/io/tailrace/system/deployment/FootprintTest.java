@@ -82,30 +82,30 @@ class FootprintTest {
         }
     }
 
-    /** A look-up that happens to run adds a client, so the test waits for a moment without one. */
+    /** The clients of a start or a look-up close when they are unused, so the test waits for that. */
     @Test
     void keepsFewClients() {
         await().atMost(TIMEOUT).untilAsserted(() -> {
-            assertThat(ENGINE_AND_ROUTER.open(Kind.ADMIN)).hasSizeBetween(1, 3);
+            assertThat(ENGINE_AND_ROUTER.open(Kind.ADMIN)).hasSizeBetween(1, 2);
             assertThat(ENGINE_AND_ROUTER.open(Kind.CONSUMER)).hasSizeBetween(1, 4);
-            assertThat(ENGINE_AND_ROUTER.open(Kind.PRODUCER)).hasSizeBetween(1, 4);
-            assertThat(EXECUTOR.open(Kind.ADMIN)).hasSizeBetween(1, 5);
+            assertThat(ENGINE_AND_ROUTER.open(Kind.PRODUCER)).hasSizeBetween(1, 3);
+            assertThat(EXECUTOR.open(Kind.ADMIN)).hasSizeBetween(1, 1);
             assertThat(EXECUTOR.open(Kind.CONSUMER)).hasSizeBetween(1, 5);
-            assertThat(EXECUTOR.open(Kind.PRODUCER)).hasSizeBetween(1, 5);
+            assertThat(EXECUTOR.open(Kind.PRODUCER)).hasSizeBetween(1, 2);
         });
     }
 
     /** The ceilings leave room for background work that may begin just before the parts are ready. */
     @Test
     void createsFewClientsUntilItIsReady() {
-        assertThat(createdByEngineAndRouter).isBetween(1L, 26L);
-        assertThat(createdByExecutor).isBetween(1L, 75L);
+        assertThat(createdByEngineAndRouter).isBetween(1L, 15L);
+        assertThat(createdByExecutor).isBetween(1L, 13L);
     }
 
     @Test
-    void readsOldRecordsOfTheOperationsTopicFewTimes() {
-        assertThat(fullReadsByEngineAndRouter).isBetween(1L, 4L);
-        assertThat(fullReadsByExecutor).isBetween(1L, 50L);
+    void readsOldRecordsOfTheOperationsTopicOnce() {
+        assertThat(fullReadsByEngineAndRouter).isEqualTo(1);
+        assertThat(fullReadsByExecutor).isEqualTo(1);
     }
 
     @Test
