@@ -91,6 +91,7 @@ public final class ReconcileVerb extends Verb.OnOneSource {
         }
 
         output.printList(counts.stream().map(ReconcileVerb::row).toList(), "");
+        Optional.ofNullable(since).ifPresent(start -> warnIfBeforeHorizon(loadedConfig, start));
         if (since == null && !loadedConfig.subscriptions().isEmpty()) {
             err().println("if the database lost commits, add --since to find the events whose handling it lost");
         }

@@ -157,6 +157,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
                     window, "topics.raw-retention", loadedConfig.topics().rawRetention());
             warnIfBeyondRetention(
                     window, "the inbox's retention", loadedConfig.retention().inbox());
+            warnIfBeforeHorizon(loadedConfig, window.since());
             if (counts.containsKey(Outcome.NOT_RETAINED)) {
                 err().println(
                                 "not retained: the raw topic lacks these events or their payloads; they are not handled again");

@@ -6,5 +6,5 @@ import picocli.CommandLine.Command;
 @Command(
         name = "topics",
         description = "Change the partition count or the cluster of Tailrace's topics.",
-        subcommands = {GrowVerb.class})
+        subcommands = {GrowVerb.class, MoveVerb.class})
 public final class TopicsVerbs extends Verb.Group {}

@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.broker.topic.Horizon;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.SingleSourceOption;
 import io.tailrace.cli.output.ExitCodes;
@@ -10,6 +11,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.CopyGuard;
 import java.io.PrintWriter;
+import java.time.Instant;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
@@ -61,6 +63,17 @@ public abstract class Verb implements Callable<Integer> {
                             .distinct()
                             .collect(Collectors.joining(", ")));
         }
+    }
+
+    /** For a verb that looks for past events in the raw topic, and so finds none from before a move. */
+    final void warnIfBeforeHorizon(TailraceConfig config, Instant since) {
+        config.eachSource().stream()
+                .flatMap(source -> Horizon.read(source).stream())
+                .map(Horizon::time)
+                .filter(since::isBefore)
+                .forEach(time -> err().println(
+                                "events from before %s are left out, because they went to an earlier raw topic"
+                                        .formatted(time)));
     }
 
     /** Guards a verb that changes the topics according to the tables. */

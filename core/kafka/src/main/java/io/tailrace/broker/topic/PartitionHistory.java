@@ -34,7 +34,11 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
     public enum State {
         READY,
         /** {@code tailrace topics grow} is moving keys. */
-        GROWING
+        GROWING,
+        /** {@code tailrace topics move} is copying from or to this cluster. */
+        MOVING,
+        /** The namespace has left this cluster for good. */
+        MOVED
     }
 
     /**
@@ -62,6 +66,13 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
                             ("the namespace is growing from %1$d to %2$d partitions. Wait until that has ended. If it"
                                             + " was interrupted, repeat: tailrace topics grow --to %2$d")
                                     .formatted(count, target));
+                case MOVING ->
+                    Optional.of("the namespace is moving between Kafka clusters. Wait until that has ended. If it was"
+                            + " interrupted, repeat: tailrace topics move --from <file with the old cluster>");
+                case MOVED ->
+                    Optional.of(
+                            "the namespace has moved to another Kafka cluster. Give kafka.bootstrap-servers the new"
+                                    + " one. If that refuses too, repeat: tailrace topics move --from <file with the old cluster>");
             };
         }
 

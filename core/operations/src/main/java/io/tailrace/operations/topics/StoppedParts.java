@@ -139,6 +139,9 @@ public record StoppedParts(Admin admin, Inventory inventory, Consumer<String> pr
         Set<String> configured =
                 config().eachSource().stream().map(TailraceConfig::slot).collect(Collectors.toSet());
         String positions = config().topicNames().positions();
+        if (AdminCalls.describeExisting(admin, List.of(positions)).isEmpty()) {
+            return Stream.empty(); // No engine has run, which the guard of its position reports.
+        }
         return new CompactedTopicReader(config().kafka(), positions)
                 .read(RecordMover.READ_TIMEOUT, live -> Optional.of(live.key().utf8())).values().stream()
                         .filter(slot -> !configured.contains(slot))

@@ -2,6 +2,8 @@ package io.tailrace.operations.verify;
 
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.topic.Horizon;
+import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.broker.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.InboundConfig;
@@ -118,6 +120,7 @@ public final class Verifier {
         long records = 0;
         long end = Math.min(now, until);
         try (WindowReader reader = new WindowReader(config.kafka(), request.patience(), clock, progress)) {
+            requireInUse();
             lookAtWindow(since, until, request, reader, tally);
             Optional<Gap> engineGap = tally.needsEngine() ? awaitEngine(request) : Optional.empty();
             // Most suspects only waited for the engine, and the last look reads many times as much as a short window.
@@ -140,6 +143,16 @@ public final class Verifier {
             end = since;
         }
         return tally.report(config.source().name(), request.window(), since, end, records);
+    }
+
+    /** A cluster that the namespace has left lacks all later rows, and one that it is entering lacks the earlier ones. */
+    private void requireInUse() {
+        PartitionHistory.readIfAllowed(config)
+                .stored()
+                .flatMap(StoredCount::refusal)
+                .ifPresent(reason -> {
+                    throw new OperationFailedException(reason);
+                });
     }
 
     private void remarkDroppedRecords(long since, long until, Tally tally) {

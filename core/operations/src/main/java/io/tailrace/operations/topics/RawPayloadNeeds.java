@@ -1,0 +1,197 @@
+package io.tailrace.operations.topics;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.offsets.GroupProgress;
+import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.StoredRow;
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.contract.Plural;
+import io.tailrace.contract.config.ContractsConfig;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredValues;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DeadLetterReader;
+import io.tailrace.operations.lanes.LaneView;
+import io.tailrace.postgres.Sql;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Finds the waiting and dead events that need their raw record, which a move leaves behind. A subscription reads the
+ * payload there if its own record omits it, or if the event comes from an encoded destination. A replay reads it there if
+ * the outbox lacks the row. Changes nothing. Single use.
+ */
+final class RawPayloadNeeds {
+
+    private static final int MAX_LISTED = 20;
+
+    private static final String COUNT_ROWS =
+            "SELECT count(*) FROM %s WHERE id = ? AND event_name = ? AND coalesce(ordering_key, '') = ?";
+
+    private final Admin admin;
+    private final Inventory inventory;
+    private final TailraceConfig config;
+    private final ContractsConfig contracts;
+    private final List<SubscriptionConfig> subscriptions;
+    private final Set<String> rows = new TreeSet<>();
+
+    /** @param admin of the old cluster; closed by the caller */
+    RawPayloadNeeds(Admin admin, Inventory inventory) {
+        this.admin = admin;
+        this.inventory = inventory;
+        this.config = inventory.config();
+        this.contracts = ContractsConfig.of(config);
+        this.subscriptions = config.eachSource().stream()
+                .flatMap(source -> LeftBehind.subscriptions(source, inventory).stream())
+                .toList();
+    }
+
+    List<String> obstacles() {
+        readWaitingRows();
+        for (String channel : inventory.channels()) {
+            if (!channel.equals(Topics.COMMANDS)
+                    && inventory.deadLetterTopics().contains(config.topicNames().deadLetters(channel))) {
+                readDeadLetters(channel);
+                readUnread(channel);
+            }
+        }
+        return rows.isEmpty()
+                ? List.of()
+                : List.of(("Only the old raw topic has the payload of %s: %s. Let waiting events finish, and replay or"
+                                + " discard dead ones. With --accept-lost-payloads they move anyway, and may end as dead"
+                                + " letters that cannot be replayed")
+                        .formatted(
+                                Plural.of(rows.size(), "event"),
+                                rows.stream().limit(MAX_LISTED).collect(Collectors.joining(", "))));
+    }
+
+    private boolean needsRaw(String channel, Headers headers) {
+        return switch (channel) {
+            case Topics.COMMANDS -> false;
+            case Topics.EVENTS ->
+                mayBeEncoded(headers) && subscriptions.stream().anyMatch(each -> LeftBehind.takes(each, headers));
+            default -> isIncomplete(headers);
+        };
+    }
+
+    /** The value of a secret header may be omitted too. */
+    private static boolean isIncomplete(Headers headers) {
+        return headers.has(PayloadForm.OMITTED) || headers.entries().stream().anyMatch(entry -> entry.value() == null);
+    }
+
+    private boolean mayBeEncoded(Headers headers) {
+        return !contracts.encodedTopics().isEmpty()
+                && headers.text(HeaderName.CE_TYPE)
+                        .flatMap(name -> RowName.event(name).name())
+                        .filter(contracts.contracts()::covers)
+                        .isPresent();
+    }
+
+    private static String describe(String channel, Headers headers) {
+        return headers.text(HeaderName.CE_ID).orElse("") + " in " + channel;
+    }
+
+    /** A row that stops its key never has a payload. Its dead letter stands for it. */
+    private void readWaitingRows() {
+        String changelog = StoredRowPrefix.changelog(config.namespace());
+        if (AdminCalls.describeExisting(admin, List.of(changelog)).isEmpty()) {
+            return;
+        }
+        LaneView<Optional<Headers>> lanes = new LaneView<>(
+                (lane, place) -> !lane.channel().equals(Topics.COMMANDS),
+                record -> Optional.of(StoredValues.changelogValue(record, StoredRow::read))
+                        .filter(row -> row.prefix().state() != RowState.STOPPED)
+                        .map(row -> row.record().headers())
+                        .filter(headers -> isIncomplete(headers) || mayBeEncoded(headers)),
+                Integer.MAX_VALUE);
+        new CompactedTopicReader(config.kafka(), changelog).scan(any -> true, RecordMover.READ_TIMEOUT, lanes::apply);
+        lanes.lanes()
+                .forEach((lane, waiting) -> waiting.values().stream()
+                        .flatMap(Optional::stream)
+                        .filter(headers -> needsRaw(lane.channel(), headers))
+                        .forEach(headers -> rows.add(describe(lane.channel(), headers))));
+    }
+
+    private void readDeadLetters(String channel) {
+        List<DeadLetter> letters = new DeadLetterReader(config, channel).listWithoutPayloads(DeadLetterFilter.ALL);
+        letters.stream()
+                .filter(letter -> needsRaw(channel, letter.headers()))
+                .forEach(letter -> rows.add(describe(channel, letter.headers())));
+        for (TailraceConfig source : config.eachSource()) {
+            List<DeadLetter> omitted = letters.stream()
+                    .filter(letter -> letter.source().equals(source.ceSource())
+                            && letter.uuid().isPresent())
+                    .filter(letter -> letter.needsRestore() && !letter.hasTruncatedHeaders())
+                    .toList();
+            if (!omitted.isEmpty()) {
+                notInOutbox(source.source(), omitted).forEach(letter -> rows.add(describe(channel, letter.headers())));
+            }
+        }
+    }
+
+    /** Of several rows with one id, only the raw topic tells which is meant. */
+    private static List<DeadLetter> notInOutbox(SourceConfig source, List<DeadLetter> letters) {
+        String query =
+                COUNT_ROWS.formatted(source.tables().qualified(source.tables().outbox()));
+        return new OperatorDatabase(source).read("reading the outbox", connection -> {
+            List<DeadLetter> lacking = new ArrayList<>();
+            for (DeadLetter letter : letters) {
+                Object[] row = {
+                    letter.uuid().orElseThrow(),
+                    letter.name(),
+                    letter.orderingKey().orElse("")
+                };
+                if (Sql.one(connection, query, found -> found.getLong(1), row) != 1) {
+                    lacking.add(letter);
+                }
+            }
+            return lacking;
+        });
+    }
+
+    /** Other kinds of record omit the payload because nobody needs it. */
+    private void readUnread(String channel) {
+        Topics names = config.topicNames();
+        try (TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
+            for (Inventory.Reader reader : inventory.readers()) {
+                if (reader.topic().equals(names.retry(channel))
+                        || (!channel.equals(Topics.EVENTS) && reader.topic().equals(names.redelivery(channel)))) {
+                    List<TopicPartition> partitions = inventory.usedPartitions(reader.topic());
+                    Map<TopicPartition, Long> start = GroupProgress.read(admin, reader.group())
+                            .only(partitions::contains)
+                            .including(partitions)
+                            .finishedUpTo();
+                    scanner.read(start, scanner.endOffsets(partitions), RecordMover.READ_TIMEOUT, record -> {
+                        Headers headers = KafkaHeaders.fromKafka(record.headers());
+                        boolean runsEvent = headers.kind()
+                                .filter(kind -> kind == RecordKind.REPLAY || kind == RecordKind.REDELIVERY)
+                                .isPresent();
+                        if (runsEvent && UnreadRecords.isFor(reader, record) && needsRaw(channel, headers)) {
+                            rows.add(describe(channel, headers));
+                        }
+                    });
+                }
+            }
+        }
+    }
+}
