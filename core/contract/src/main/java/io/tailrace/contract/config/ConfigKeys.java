@@ -156,7 +156,7 @@ public final class ConfigKeys {
                     ValueType.NUMBER.between(1, 1000),
                     3,
                     "The number of partitions of the topics that carry rows. Routers and executors share their work"
-                            + " by partition, so it limits how many of them can be busy. Only `tailrace topics grow` can"
+                            + " by partition, so it limits how many of them can be busy. Only `topics grow` can"
                             + " raise it later. New destinations get the stated number, or else at least 12.")
             .unless("the namespace exists with another count"));
     static final ConfigKey<Integer> REPLICATION = add(ConfigKey.of(
