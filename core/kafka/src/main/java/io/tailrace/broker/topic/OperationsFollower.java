@@ -7,6 +7,7 @@ import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.name.OperationsKey;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +33,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 final class OperationsFollower implements SharedKafka.Attachment {
 
     /** The kinds of key that grow with the installation's age. They are not kept. */
-    private static final List<String> UNBOUNDED = List.of("log/", "cleared/", "replay/");
+    private static final List<String> UNBOUNDED = List.of("log/", OperationsKey.CLEARED.prefix(), "replay/");
 
     /** Well below the day after which compaction removes a tombstone by default. */
     private static final Duration MAX_IDLE = Duration.ofHours(6);
