@@ -86,7 +86,7 @@ class RollingUpgradeTest {
     /** Neither release states a partition count, and their defaults differ. */
     @Test
     @Tag("long")
-    void releaseJoinsANewNamespaceButNotAGrowingOne(Stack stack) throws Exception {
+    void releaseJoinsANewOrGrownNamespaceButNotAGrowingOne(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         Path release = Path.of(releaseClassPath()
                 + File.pathSeparator
@@ -103,6 +103,14 @@ class RollingUpgradeTest {
             assertThat(refused.console()).contains("growing 3 6");
             PartitionHistory.store(pipeline.config(), StoredCount.ready(3));
 
+            pipeline.run("topics grow --to 6");
+            runRelease(app, pipeline, release, 2);
+
+            assertThat(stack.reader()
+                            .read(
+                                    pipeline.topics().rawEvents(),
+                                    pipeline.topics().rawCommands()))
+                    .anyMatch(record -> record.partition() >= 3);
             RecordedInstallationTest.assertOnceAndInOrder(app, stack.bootstrapServers(), pipeline.destination("shop"));
         }
     }
