@@ -7,6 +7,7 @@ import io.tailrace.broker.client.KafkaTimeouts;
 import io.tailrace.broker.client.RestingConsumer;
 import io.tailrace.broker.read.ConsumerPositions;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -103,6 +104,7 @@ public final class ExecutorConsumer implements AutoCloseable {
     private final Duration heartbeatTimeout;
     private double heartbeats;
     private long lastContactNanos = System.nanoTime();
+    private boolean hasStoodBy;
 
     private record CommitRequest(Map<TopicPartition, OffsetAndMetadata> offsets, CompletableFuture<Void> done) {}
 
@@ -197,9 +199,15 @@ public final class ExecutorConsumer implements AutoCloseable {
             lastContactNanos = System.nanoTime();
             metrics.setQueued(0);
             metrics.oldestUnfinishedNanos(OptionalLong.empty());
+            hasStoodBy = true;
             return BACKOFF;
         }
         try {
+            if (hasStoodBy) {
+                // Outside its group, nothing has told an operator's verb that this executor runs.
+                PartitionCountCheck.requireUnchanged(config);
+                hasStoodBy = false;
+            }
             RestingConsumer consumer = RestingConsumer.create(settings());
             StartOffsets startOffsets = new StartOffsets(config, spec, KAFKA_CALL_TIMEOUT);
             AssignedPartitions partitions =

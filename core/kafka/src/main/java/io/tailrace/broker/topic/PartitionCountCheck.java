@@ -62,7 +62,7 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
         if (hasAdded || counts.getMin() >= configured) {
             stored.map(StoredCount::count)
                     .or(() -> unstoredCount(counts.getMin(), () -> mayLower(first, all)))
-                    .ifPresent(this::requireConfigured);
+                    .ifPresent(count -> requireConfigured(config, count));
         }
         if (hasAdded) {
             requireEmpty(found.keySet());
@@ -93,14 +93,24 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
      * @throws StartRefused if the namespace has begun to grow since then
      */
     public void storeCount() {
-        PartitionHistory history = PartitionHistory.read(config).requireReady();
-        requireConfigured(history.count());
+        PartitionHistory history = requireUnchanged(config);
         if (history.stored().isEmpty()) {
             PartitionHistory.store(config, StoredCount.ready(history.count()));
         }
     }
 
-    private void requireConfigured(int original) {
+    /**
+     * Checks again, for a part that joins its group some time after its start.
+     *
+     * @throws StartRefused if the namespace is growing or has grown
+     */
+    public static PartitionHistory requireUnchanged(TailraceConfig config) {
+        PartitionHistory history = PartitionHistory.read(config).requireReady();
+        requireConfigured(config, history.count());
+        return history;
+    }
+
+    private static void requireConfigured(TailraceConfig config, int original) {
         int configured = config.topics().partitions();
         if (original != configured) {
             throw new StartRefused(("topics.partitions is %1$d, but this installation maps keys to %2$d partitions."

@@ -13,6 +13,7 @@ import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.broker.read.NewestPosition;
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.cli.topics.Growth;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
@@ -20,6 +21,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.SyncProducer;
 import io.tailrace.operations.deadletter.DeadLetter;
@@ -192,6 +194,22 @@ class GrowTest {
         startParts();
         event("shop.order", key("first", 3), "");
         await().atMost(TIMEOUT).until(() -> app.effectsOf(key("first", 3)), List.of(1, 2)::equals);
+
+        assertForgottenStandbyDoesNotJoin();
+    }
+
+    /** An executor without handlers stays out of the group while another one has some. */
+    private void assertForgottenStandbyDoesNotJoin() {
+        pipeline.configure(settings -> settings.without("subscriptions"));
+        try (CommandExecutor standby = pipeline.newExecutor(Handlers.none())) {
+            standby.start();
+            await("standby").atMost(TIMEOUT).until(() -> standby.health().isReady());
+            PartitionHistory.store(pipeline.config(), PartitionHistory.StoredCount.ready(TO));
+            pipeline.stop(EXECUTOR);
+            await("refusal")
+                    .atMost(TIMEOUT)
+                    .until(() -> standby.health().detail(), detail -> detail.contains("Set topics.partitions to 4"));
+        }
     }
 
     private void repeatRawRecord() {
