@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
@@ -25,6 +26,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -80,6 +82,20 @@ class RefusedLoginTest {
             assertThatThrownBy(router::start)
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContainingAll("Invalid username or password", "kafka.properties.sasl.jaas.config");
+        }
+    }
+
+    @Test
+    void callWithShortLimitNamesWrongPassword() {
+        broker.refuseLogins(any -> false);
+        KafkaConfig kafka = ClientSettings.withCallTimeout(login("hasty", "not-it"), Duration.ofSeconds(4));
+        try (Admin admin = KafkaClients.admin(kafka)) {
+            assertThatThrownBy(() -> AdminCalls.await(admin.listTopics().names()))
+                    .isInstanceOfSatisfying(
+                            KafkaException.class,
+                            e -> assertThat(KafkaErrors.describe(e, kafka))
+                                    .contains("Invalid username or password")
+                                    .doesNotContain("overloaded"));
         }
     }
 

@@ -6,6 +6,7 @@ import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.broker.client.ListenerProbe;
 import io.tailrace.broker.client.PropertyProblem;
+import io.tailrace.broker.client.RefusedLogins;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.ConnectFailure;
@@ -98,7 +99,9 @@ public enum ServerProbe {
         if (!diagnosis.get().mayBeSlow()) {
             return Optional.of(" cannot be used: " + cause);
         }
-        LOG.warn("Kafka accepts connections, but has not answered yet; waiting up to {} s.", patience.toSeconds());
+        if (RefusedLogins.latest(kafka).isEmpty()) {
+            LOG.warn("Kafka accepts connections, but has not answered yet; waiting up to {} s.", patience.toSeconds());
+        }
         return isAnswered(call, patience)
                 ? Optional.empty()
                 : Optional.of(" did not answer within %d s: %s".formatted(patience.toSeconds(), cause));

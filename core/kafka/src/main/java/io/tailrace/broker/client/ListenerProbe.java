@@ -45,7 +45,7 @@ public final class ListenerProbe {
         return addresses(kafka.bootstrapServers())
                 .filter(ListenerProbe::isAddress)
                 .limit(MAX_SERVERS)
-                .flatMap(address -> probe(address, KafkaSecurityValidator.protocol(kafka.properties())).stream())
+                .flatMap(address -> probe(address, kafka).stream())
                 .findFirst();
     }
 
@@ -70,7 +70,8 @@ public final class ListenerProbe {
         return Stream.of(servers.split(",", -1)).map(String::strip).filter(address -> !address.isEmpty());
     }
 
-    private static Optional<Diagnosis> probe(String address, String configured) {
+    private static Optional<Diagnosis> probe(String address, KafkaConfig kafka) {
+        String configured = KafkaSecurityValidator.protocol(kafka.properties());
         boolean isConnected = false;
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(Utils.getHost(address), Utils.getPort(address)), TIMEOUT_MILLIS);
@@ -93,6 +94,10 @@ public final class ListenerProbe {
                         "%s speaks %s, but kafka.properties.security.protocol is %s"
                                 .formatted(address, String.join(" or ", protocols), configured),
                         false));
+            }
+            Optional<String> refusal = RefusedLogins.latest(kafka);
+            if (refusal.isPresent()) {
+                return Optional.of(new Diagnosis("The latest login was refused: " + refusal.get(), true));
             }
             return Optional.of(new Diagnosis(
                     address + " is running. Either it or this machine is overloaded,"

@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.CommonClientConfigs;
@@ -50,6 +51,7 @@ public final class RefusedLogins {
     private boolean hasLoggedIn;
     private @Nullable Deadline patience;
     private Deadline series = Deadline.after(Duration.ZERO);
+    private String reason = "";
 
     private RefusedLogins() {}
 
@@ -57,6 +59,11 @@ public final class RefusedLogins {
     public static boolean mayPass(Throwable error, KafkaConfig kafka) {
         return FailureKinds.hasCause(error, SaslAuthenticationException.class)
                 && (isKnownLimit(error) || of(ClientSettings.admin(kafka)).hasLoggedIn());
+    }
+
+    /** Returns the cause and the fix if the latest login was refused. A call with a short limit only times out then. */
+    public static Optional<String> latest(KafkaConfig kafka) {
+        return of(ClientSettings.admin(kafka)).latest();
     }
 
     static boolean isKnownLimit(Throwable error) {
@@ -99,6 +106,10 @@ public final class RefusedLogins {
         return hasLoggedIn;
     }
 
+    private synchronized Optional<String> latest() {
+        return patience == null || series.isExpired() ? Optional.empty() : Optional.of(reason);
+    }
+
     private synchronized void onLogin() {
         hasLoggedIn = true;
         patience = null;
@@ -106,12 +117,10 @@ public final class RefusedLogins {
 
     /** Returns whether the client is to try again by itself. */
     private synchronized boolean onRefusal(SaslAuthenticationException refusal, Map<String, Object> settings) {
+        reason = KafkaErrors.maskSecrets(KafkaErrors.rootMessage(refusal), settings) + KafkaErrors.advice(refusal);
         if (series.isExpired()) {
             patience = null;
-            LOG.warn(
-                    "Kafka has refused a login, which is tried again: {}{}",
-                    KafkaErrors.maskSecrets(KafkaErrors.rootMessage(refusal), settings),
-                    KafkaErrors.advice(refusal));
+            LOG.warn("Kafka has refused a login, which is tried again: {}", reason);
         }
         series = Deadline.after(SERIES_GAP);
         if (patience == null) {

@@ -1,6 +1,8 @@
 package io.tailrace.broker.client;
 
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.util.AbstractMap;
@@ -37,6 +39,9 @@ public final class SharedKafka {
             AdminClientConfig.METRIC_REPORTER_CLASSES_CONFIG,
             AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG);
 
+    /** Trying can wait for a token, and holds up all callers meanwhile. */
+    private static final Duration REPLACEMENT_RETRY = Duration.ofSeconds(30);
+
     /** Something that exists once for the shared clients, and closes with them. */
     public interface Attachment {
         default void close() {}
@@ -44,11 +49,12 @@ public final class SharedKafka {
 
     private final KafkaConfig kafka;
     private final Map<Object, Attachment> attachments = new ConcurrentHashMap<>();
+    private final StopSignal closed = new StopSignal();
 
     // Written under this lock.
     private volatile @Nullable Admin admin;
     private Map<String, String> adminProperties = Map.of();
-    private boolean isClosed;
+    private Deadline nextReplacement = Deadline.after(Duration.ZERO);
 
     private SharedKafka(KafkaConfig kafka) {
         this.kafka = kafka;
@@ -122,21 +128,42 @@ public final class SharedKafka {
 
     /** Replaces the client after a secret's file has changed, because a user's login plug-in may not read it again. */
     private synchronized Admin openAdmin() {
-        if (isClosed) {
+        if (closed.isStopped()) {
             throw new KafkaException("the admin client is closed");
         }
         Map<String, String> properties = kafka.currentProperties();
         Admin old = admin;
-        if (old != null && properties.equals(adminProperties)) {
+        if (old != null && (properties.equals(adminProperties) || !nextReplacement.isExpired())) {
             return old;
         }
-        Admin opened = withoutLeaderCache(KafkaClients.admin(ClientSettings.admin(kafka)));
+        Admin opened;
+        try {
+            opened = createAdmin();
+        } catch (KafkaErrors.ClientCreationException e) {
+            if (old == null) {
+                throw e;
+            }
+            LOG.warn("The admin client keeps its old credentials. {}", e.getMessage());
+            nextReplacement = Deadline.after(REPLACEMENT_RETRY);
+            return old;
+        }
         admin = opened;
         adminProperties = properties;
         if (old != null) {
-            Daemons.start("tailrace-admin-close", () -> old.close(ClientSettings.PATIENCE));
+            Daemons.start("tailrace-admin-close", () -> {
+                // A client that is closing fails the next step of each call that has several.
+                closed.sleep(ClientSettings.PATIENCE);
+                old.close(Duration.ZERO);
+            });
         }
         return opened;
+    }
+
+    private Admin createAdmin() {
+        Map<String, Object> settings = ClientSettings.admin(kafka);
+        // The default since 4.0. Without it, a part that starts over would never find brokers with new addresses.
+        settings.putIfAbsent(AdminClientConfig.METADATA_RECOVERY_STRATEGY_CONFIG, "rebootstrap");
+        return withoutLeaderCache(KafkaClients.admin(settings));
     }
 
     /**
@@ -179,7 +206,7 @@ public final class SharedKafka {
 
     private void close(Duration timeout) {
         synchronized (this) {
-            isClosed = true;
+            closed.stop();
         }
         try {
             attachments.values().forEach(Attachment::close);

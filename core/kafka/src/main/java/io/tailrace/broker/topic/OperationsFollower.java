@@ -9,6 +9,7 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.name.OperationsKey;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -50,12 +52,20 @@ final class OperationsFollower implements SharedKafka.Attachment {
     // Guarded by the reader's lock.
     private final NavigableMap<String, String> entries = new TreeMap<>();
     private final Map<TopicPartition, Long> positions = new HashMap<>();
+    private final Map<TopicPartition, Mark> lastRecords = new HashMap<>();
     private Uuid topicId = Uuid.ZERO_UUID;
     private Deadline validity = Deadline.after(Duration.ZERO);
     private long checkedNanos;
 
     /** The topic as it was at some moment after the given time. */
     private record Ends(Uuid topicId, Map<TopicPartition, Long> offsets, long nanos) {}
+
+    /** Tells a record from another that has taken its offset. */
+    private record Mark(long offset, long timestamp, int keyHash) {
+        Mark(ConsumerRecord<byte[], byte[]> record) {
+            this(record.offset(), record.timestamp(), Arrays.hashCode(record.key()));
+        }
+    }
 
     OperationsFollower(KafkaConfig kafka, String topic) {
         this.topic = topic;
@@ -116,26 +126,45 @@ final class OperationsFollower implements SharedKafka.Attachment {
     private void catchUp(KafkaConfig caller, Ends asked) {
         // Another thread may have read further since the caller asked, which must not look like a truncated topic.
         Ends ends = validity.isExpired() || continues(asked) ? asked : ends(caller);
-        if (validity.isExpired() || !continues(ends)) {
+        if (validity.isExpired() || !continues(ends) || !readOn(ends)) {
             entries.clear();
             positions.clear();
+            lastRecords.clear();
             reader.discard();
             topicId = ends.topicId();
             validity = Deadline.after(MAX_IDLE);
-        }
-        // The scanner skips to the log's start. After a failure, the next read goes on behind the last record.
-        ends.offsets().keySet().forEach(partition -> positions.putIfAbsent(partition, 0L));
-        if (!positions.equals(ends.offsets())) {
-            checkedNanos = writtenNanos; // No entries are recent until this read has succeeded.
-            reader.use(scanner ->
-                    scanner.read(Map.copyOf(positions), ends.offsets(), OperationsTopic.READ_TIMEOUT, record -> {
-                        OperationsTopic.apply(record, OperationsFollower::isKept, entries);
-                        positions.put(TopicScanner.partitionOf(record), record.offset() + 1);
-                    }));
-            ends.offsets().forEach((partition, end) -> positions.merge(partition, end, Math::max));
+            readOn(ends);
         }
         checkedNanos = ends.nanos();
         validity = Deadline.after(MAX_IDLE);
+    }
+
+    /**
+     * Returns false if the last record that was read is gone. A topic that has lost its end keeps its id, and may have
+     * grown past the position since.
+     */
+    private boolean readOn(Ends ends) {
+        // The scanner skips to the log's start. After a failure, the next read goes on from the last record.
+        ends.offsets().keySet().forEach(partition -> positions.putIfAbsent(partition, 0L));
+        if (positions.equals(ends.offsets())) {
+            return true;
+        }
+        checkedNanos = writtenNanos; // No entries are recent until this read has succeeded.
+        Map<TopicPartition, Mark> expected = new HashMap<>(lastRecords);
+        Map<TopicPartition, Long> from = new HashMap<>(positions);
+        expected.forEach((partition, last) -> from.put(partition, last.offset()));
+        reader.use(scanner -> scanner.read(from, ends.offsets(), OperationsTopic.READ_TIMEOUT, record -> {
+            TopicPartition partition = TopicScanner.partitionOf(record);
+            Mark mark = new Mark(record);
+            expected.remove(partition, mark);
+            if (!expected.containsKey(partition)) {
+                OperationsTopic.apply(record, OperationsFollower::isKept, entries);
+                positions.put(partition, record.offset() + 1);
+                lastRecords.put(partition, mark);
+            }
+        }));
+        ends.offsets().forEach((partition, end) -> positions.merge(partition, end, Math::max));
+        return expected.isEmpty();
     }
 
     private boolean continues(Ends ends) {

@@ -184,19 +184,25 @@ public final class TopicProvisioner {
                 .timeoutMs((int) timeout.toMillis())
                 // Fail at once if the cluster throttles topic creation.
                 .retryOnQuotaViolation(false);
-        var unused = new TopicCreator(admin, options)
-                .create(List.of(spec.toNewTopic()))
-                .all()
-                .whenComplete((ignored, error) -> {
-                    if (error == null) {
-                        logCreated(spec);
-                        result.complete(null);
-                    } else if (FailureKinds.hasCause(error, TopicExistsException.class)) {
-                        result.complete(null);
-                    } else {
-                        result.completeExceptionally(error);
-                    }
-                });
+        KafkaFuture<Void> created;
+        try {
+            created = new TopicCreator(admin, options)
+                    .create(List.of(spec.toNewTopic()))
+                    .all();
+        } catch (KafkaException noClient) {
+            // The router's client for creations is created at its first call.
+            return CompletableFuture.failedFuture(noClient);
+        }
+        var unused = created.whenComplete((ignored, error) -> {
+            if (error == null) {
+                logCreated(spec);
+                result.complete(null);
+            } else if (FailureKinds.hasCause(error, TopicExistsException.class)) {
+                result.complete(null);
+            } else {
+                result.completeExceptionally(error);
+            }
+        });
         return result;
     }
 

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.broker.topic.TopicView;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -15,9 +18,12 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -104,6 +110,59 @@ class SharedKafkaTest {
                         .withThrowableThat()
                         .withCauseInstanceOf(TimeoutException.class);
             }
+        }
+    }
+
+    @Test
+    void changedSecretFailsNoCall(Stack stack) {
+        List<String> topic = List.of(stack.createTopic("asked", 1));
+        // Any property will do as the secret, if some of its values create no client.
+        AtomicReference<String> file = new AtomicReference<>("100");
+        KafkaConfig kafka = new KafkaConfig(
+                stack.bootstrapServers(),
+                counted(stack).properties(),
+                Map.of("retry.backoff.ms", Secret.of(file.get(), () -> Optional.of(file.get()))));
+        Shared<SharedKafka> part = SharedKafka.hold(kafka);
+        try (part;
+                Admin admin = KafkaClients.admin(kafka)) {
+            file.set("101");
+            KafkaClients.admin(kafka).close();
+            assertThat(CREATED).hasSize(2);
+
+            file.set("half written");
+            try (Admin next = KafkaClients.admin(kafka)) {
+                assertThat(AdminCalls.listPartitions(next, topic)).isEqualTo(AdminCalls.listPartitions(admin, topic));
+            }
+        }
+        await().atMost(TIMEOUT).until(OPEN::isEmpty);
+    }
+
+    /** The router would otherwise wait for that creation for good. */
+    @Test
+    void creationFailsItsResultIfNoClientCanBeCreated(Stack stack) {
+        KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of("retry.backoff.ms", "no number"));
+        TopicSpec spec = new TopicSpec("never", 1, 1, 1, TopicSpec.Cleanup.DELETE, 1, 1024, false, false);
+        try (Admin admin = SharedKafka.separateAdmin(kafka)) {
+            assertThat(new TopicProvisioner(admin, kafka.bootstrapServers(), true).createAsync(spec, TIMEOUT))
+                    .isCompletedExceptionally();
+        }
+    }
+
+    /** Deleted records stand in for a lost end, which a single broker cannot be made to have. */
+    @Test
+    void operationsTopicIsReadAnewIfItsLastRecordIsGone(Stack stack) {
+        String name = stack.createTopic("operations", 1);
+        OperationsTopic topic = new OperationsTopic(counted(stack), name);
+        Shared<SharedKafka> part = SharedKafka.hold(topic.kafka());
+        try (part;
+                Admin admin = stack.admin()) {
+            topic.write("a/", Map.of("lost", "1"));
+            assertThat(topic.read("a/")).containsOnlyKeys("lost");
+            AdminCalls.await(admin.deleteRecords(Map.of(new TopicPartition(name, 0), RecordsToDelete.beforeOffset(1)))
+                    .all());
+            topic.write("a/", Map.of("new", "2"));
+
+            assertThat(topic.read("a/")).containsOnlyKeys("new");
         }
     }
 
