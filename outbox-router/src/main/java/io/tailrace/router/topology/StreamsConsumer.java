@@ -26,10 +26,7 @@ class StreamsConsumer extends RestingConsumer {
 
     @Override
     public ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
-        if (awaitsMetadata()) {
-            // A member with a pattern joins a rebalance only with fresh metadata, which would wait behind a fetch.
-            endLongFetches();
-        } else if (busy.isExpired() && paused().isEmpty()) {
+        if (busy.isExpired() && paused().isEmpty()) {
             lengthenFetches();
         }
         ConsumerRecords<byte[], byte[]> records = super.poll(timeout);

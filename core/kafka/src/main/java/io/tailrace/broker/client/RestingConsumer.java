@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * <tr><th>what</th><th>why it does not</th></tr>
  * <tr><td>the rest of a backlog, a seek or a resume</td><td>fetches are short again from the first record on</td></tr>
  * <tr><td>the regular refresh of the metadata</td><td>a long fetch ends when that is due</td></tr>
- * <tr><td>the search for a dead broker's successor</td><td>fetches are short while the client asks for metadata</td></tr>
  * <tr><td>a new partition, leader or topic, or the close</td><td>the consumer drops the blocked connections</td></tr>
+ * <tr><td>the metadata for a lost broker's successor, or for a rebalance by pattern</td><td>it drops them too</td></tr>
  * </table>
  *
  * <p>This needs private fields of Kafka's client. With a client that lacks them, all fetches are short. Not thread-safe.
@@ -104,8 +104,19 @@ public class RestingConsumer extends KafkaClients.ByteConsumer {
         this.internals = findInternals();
         Object timeout = settings.getOrDefault(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, Integer.MAX_VALUE);
         // The wait counts towards the request's timeout.
-        this.longWaitMillis =
+        int longest =
                 Math.min(longWaitMillis, Integer.parseInt(timeout.toString().strip()) / 4);
+        this.longWaitMillis = delaysRecords(settings) ? shortWaitMillis : longest;
+    }
+
+    /**
+     * Whether a record could wait for a long fetch. With a least size, one record does not end a fetch. With a rack, a
+     * partition moves between its leader and a follower at each refresh of the metadata, and waits for the fetches at both.
+     */
+    private static boolean delaysRecords(Map<String, Object> settings) {
+        Object minBytes = settings.getOrDefault(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1);
+        Object rack = settings.getOrDefault(ConsumerConfig.CLIENT_RACK_CONFIG, "");
+        return !minBytes.toString().strip().equals("1") || !rack.toString().isBlank();
     }
 
     /** Overrides {@code fetch.max.wait.ms}. */
@@ -155,11 +166,6 @@ public class RestingConsumer extends KafkaClients.ByteConsumer {
         internals.ifPresent(this::endLongFetches);
     }
 
-    /** Whether the client wants metadata before their regular refresh. */
-    protected final boolean awaitsMetadata() {
-        return internals.filter(client -> client.metadata().updateRequested()).isPresent();
-    }
-
     @Override
     public ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
         try {
@@ -186,10 +192,9 @@ public class RestingConsumer extends KafkaClients.ByteConsumer {
         for (TopicPartition partition : assignment()) {
             leaders.put(partition, client.metadata().currentLeader(partition));
         }
-        if (!before.entrySet().containsAll(leaders.entrySet())) {
+        if (!before.entrySet().containsAll(leaders.entrySet())
+                || client.metadata().updateRequested()) {
             endLongFetches(client);
-        } else if (client.metadata().updateRequested()) {
-            alert = Deadline.after(ALERT);
         }
     }
 

@@ -11,11 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.Metadata;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A long fetch lasts four minutes here, so whatever waits behind one fails its test. */
 @RealParts
@@ -30,10 +34,8 @@ class RestingConsumerTest {
         TopicPartition first = new TopicPartition(topic, 0);
         TopicPartition added = new TopicPartition(topic, 1);
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
-        Map<String, Object> settings = ClientSettings.consumer(kafka);
-        settings.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, 4 * LONG_WAIT_MILLIS);
         try (var producer = KafkaClients.producer(ClientSettings.producer(kafka));
-                RestingConsumer consumer = RestingConsumer.create(settings, LONG_WAIT_MILLIS)) {
+                RestingConsumer consumer = consumer(kafka)) {
             var unused = producer.send(new ProducerRecord<>(topic, 1, new byte[1], null));
             consumer.assign(List.of(first));
             consumer.seek(first, 0);
@@ -49,6 +51,52 @@ class RestingConsumerTest {
             consumer.seek(added, 0);
             awaitRecord(() -> consumer.poll(POLL), added);
         }
+    }
+
+    /** The client wants metadata after it has lost a broker. */
+    @Test
+    @Tag("long")
+    void searchForALeaderDoesNotWaitForALongFetch(Stack stack) throws Exception {
+        TopicPartition partition = new TopicPartition(stack.createTopic("rows", 1), 0);
+        try (RestingConsumer consumer = consumer(new KafkaConfig(stack.bootstrapServers(), Map.of()))) {
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, 0);
+            rest(consumer);
+
+            Metadata metadata = (Metadata) PrivateFields.get(consumer, "delegate", "metadata");
+            metadata.requestUpdate(true);
+            await().atMost(Duration.ofSeconds(30))
+                    .pollInterval(Duration.ofMillis(1))
+                    .pollInSameThread()
+                    .until(() -> consumer.pollIdle(POLL).isEmpty() && !metadata.updateRequested());
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @CsvSource({"fetch.min.bytes, 100000", "client.rack, a"})
+    void neverRestsWithASettingThatWouldDelayRecords(String name, String value, Stack stack) {
+        TopicPartition partition = new TopicPartition(stack.createTopic("rows", 1), 0);
+        try (RestingConsumer consumer = consumer(new KafkaConfig(stack.bootstrapServers(), Map.of(name, value)))) {
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, 0);
+
+            // Fetches are short for two seconds in any case, which are twenty of them.
+            await().atMost(Duration.ofMinutes(1))
+                    .pollInterval(Duration.ofMillis(1))
+                    .pollInSameThread()
+                    .until(() -> {
+                        assertThat(consumer.pollIdle(POLL)).isEmpty();
+                        assertThat(consumer.isResting()).isFalse();
+                        return answeredFetches(consumer) > 30;
+                    });
+        }
+    }
+
+    private static RestingConsumer consumer(KafkaConfig kafka) {
+        Map<String, Object> settings = ClientSettings.consumer(kafka);
+        settings.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, 4 * LONG_WAIT_MILLIS);
+        return RestingConsumer.create(settings, LONG_WAIT_MILLIS);
     }
 
     /** Polls until no fetch has been answered for the time of five short ones. */
