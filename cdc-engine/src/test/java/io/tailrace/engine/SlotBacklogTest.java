@@ -192,6 +192,22 @@ class SlotBacklogTest {
         }
     }
 
+    /** A major upgrade drops the slot on the word of the dry run. */
+    @Tag("long")
+    @Test
+    void dryRunCountsUnreadEventsOfEmit(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        EngineOperations operations = new EngineOperations(EngineFixture.config(stack));
+        RecoveryRequest dryRun = new RecoveryRequest(RecoveryMode.FROM_TABLE, true, Optional.empty(), "operator", "");
+        assertThat(operations.recover(dryRun, Clock.systemUTC(), line -> {}).notes())
+                .noneMatch(note -> note.contains("emit"));
+
+        stack.execute("SET synchronous_commit = on; SELECT tailrace.emit('a.unread', 'k')");
+
+        assertThat(operations.recover(dryRun, Clock.systemUTC(), line -> {}).notes())
+                .anyMatch(note -> note.contains("up to 1 event of emit"));
+    }
+
     @Tag("long")
     @Test
     void recoveryReportsWhatItCannotRuleOut(Stack stack) throws Exception {

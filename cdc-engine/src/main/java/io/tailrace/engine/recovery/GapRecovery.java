@@ -13,6 +13,7 @@ import io.tailrace.engine.publish.CaptureSettingsFactory;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.publish.RivalEngineCheck;
+import io.tailrace.engine.source.CommitProbe;
 import io.tailrace.engine.source.RecreatedSlot;
 import io.tailrace.engine.source.SlotBacklog;
 import io.tailrace.engine.source.SlotLease;
@@ -148,6 +149,7 @@ public final class GapRecovery {
     }
 
     private RecoveryReport dryRun(PreflightResult assessment) throws SQLException {
+        warnOfUnreadMessages(assessment);
         try (TableTopicComparison comparison = TableTopicComparison.open(connections, preflight)) {
             RawTopicScanner scanner = new RawTopicScanner(config, comparison, progress).scan(assessment.resourceIds());
             comparison.compare(Optional.empty(), comparisonStart(assessment, scanner));
@@ -288,6 +290,24 @@ public final class GapRecovery {
             progress.accept(
                     "the slot cannot be read, so any WAL-only events of emit() in it are lost: " + e.getMessage());
             return OptionalLong.empty();
+        }
+    }
+
+    /** The counts of rows do not show these events. A dry run leaves alone a backend that still holds the slot. */
+    private void warnOfUnreadMessages(PreflightResult assessment) throws SQLException {
+        try {
+            long unread = countUnreadMessages(assessment).orElse(0);
+            if (unread > 0) {
+                warnings.add(
+                        "the slot holds the only copy of up to %s of emit(). Run an engine until it has caught up, and keep the slot until then"
+                                .formatted(Plural.of(unread, "event")));
+            }
+        } catch (SQLException e) {
+            if (!CommitProbe.SLOT_IN_USE.equals(e.getSQLState())) {
+                throw e;
+            }
+            warnings.add(
+                    "the slot is still in use, so its unread events of emit() were not counted: " + e.getMessage());
         }
     }
 
