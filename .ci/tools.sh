@@ -20,7 +20,7 @@ install_tools() {
         micromamba create -y -q -p "$work/node" -c conda-forge nodejs=22
     fi
     # MajorUpgradeTest needs two whole versions. Without micromamba, it takes those in /usr/lib/postgresql.
-    if { [ -n "$module" ] || wanted long-changes; } && [ -z "${POSTGRES_VERSIONS:-}" ] && has micromamba; then
+    if runs_major_upgrade && [ -z "${POSTGRES_VERSIONS:-}" ] && has micromamba; then
         export POSTGRES_VERSIONS=$work/postgres
         micromamba create -y -q -p "$POSTGRES_VERSIONS/17" -c conda-forge postgresql=17
         micromamba create -y -q -p "$POSTGRES_VERSIONS/18" -c conda-forge postgresql=18
@@ -73,6 +73,8 @@ missing_packages() {
 }
 
 runs_server_tests() { [ -n "$module" ] || wanted server-tests setups "${long_steps[@]}"; }
+
+runs_major_upgrade() { wanted long-changes || { [ -n "$module" ] && [[ $(tests_of_module "$module") == *MajorUpgradeTest* ]]; }; }
 
 # For the tests of the alerts and of the autoscaler's query.
 needs_prometheus() { { runs_server_tests || wanted kubernetes; } && ! { has prometheus && has promtool; }; }
