@@ -13,7 +13,14 @@ CREATE OR REPLACE FUNCTION ${schema}.signal_subscribers() RETURNS trigger
 DECLARE
     signal tid;
 BEGIN
-    IF EXISTS (SELECT FROM pg_publication WHERE pubupdate OR pubdelete) THEN
+    -- Most databases have no such publication, and this test is cheaper than the next.
+    IF NOT EXISTS (SELECT FROM pg_publication WHERE pubupdate OR pubdelete) THEN
+        RETURN NULL;
+    END IF;
+    IF EXISTS (SELECT FROM pg_publication p WHERE (p.pubupdate OR p.pubdelete) AND (p.puballtables
+            OR EXISTS (SELECT FROM pg_publication_namespace n WHERE n.pnpubid = p.oid AND n.pnnspid = quote_ident(${schema_text})::regnamespace)
+            OR EXISTS (SELECT FROM pg_publication_rel r
+                WHERE r.prpubid = p.oid AND r.prrelid = format('%I.subscriber_signal', ${schema_text})::regclass))) THEN
         INSERT INTO ${schema}.subscriber_signal DEFAULT VALUES RETURNING ctid INTO signal;
         DELETE FROM ${schema}.subscriber_signal WHERE ctid = signal;
     END IF;

@@ -24,7 +24,7 @@ class RepeatableFilesTest {
             "3234c25e6291",
             "706848ff30a1",
             "ebda943db86a",
-            "1b4cf8415936");
+            "b38479795f8e");
 
     @Test
     void changedFileRequiresNewRevision() {

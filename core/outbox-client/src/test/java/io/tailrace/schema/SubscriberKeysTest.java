@@ -68,6 +68,23 @@ class SubscriberKeysTest {
         assertCopyFollows();
     }
 
+    @Test
+    void onlyAPublicationOfTheSignalsMakesAStatementWrite() throws Exception {
+        install(0, false);
+        copy = original;
+        String writes = "WITH purge AS (DELETE FROM tailrace.outbox RETURNING 1)"
+                + " SELECT (pg_current_xact_id_if_assigned() IS NOT NULL)::int + count(*) FROM purge";
+        original.execute("CREATE PUBLICATION unrelated FOR TABLE orders");
+        assertThat(original.number(writes)).isZero();
+
+        for (String published :
+                List.of("ALL TABLES", "TABLES IN SCHEMA tailrace", "TABLE tailrace.subscriber_signal")) {
+            original.execute("CREATE PUBLICATION other FOR " + published);
+            assertThat(original.number(writes)).as(published).isOne();
+            original.execute("DROP PUBLICATION other");
+        }
+    }
+
     /** @param release the schema version from which the installation is upgraded, or 0 for a new one */
     @ParameterizedTest
     @CsvSource({"0, true", "11, false", "21, false"})
