@@ -97,11 +97,15 @@ public record EngineTopics(TailraceConfig config) {
         }
     }
 
-    /** See {@link PositionTopic#readLast}. */
+    /** See {@link PositionTopic#readLast}. Refuses only a stated partition count that is too high. */
     public Optional<WalPosition> lastPosition(TopicIds ids) {
-        return ids.positions().isEmpty()
-                ? Optional.empty()
-                : positions().readLast(ids, true).map(StoredPosition::position);
+        if (ids.positions().isEmpty()) {
+            return Optional.empty();
+        }
+        // A guessed count may include added partitions, so the lowest stands for it.
+        PositionTopic positions =
+                config.stated().omitsTopics("partitions") ? positions().withPartitions(1) : positions();
+        return positions.readLast(ids, true).map(StoredPosition::position);
     }
 
     /** Runs the steps of a takeover that change nothing, and fails as the takeover would. */

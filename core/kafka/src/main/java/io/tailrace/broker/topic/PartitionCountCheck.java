@@ -64,8 +64,20 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
                     .or(() -> unstoredCount(counts.getMin(), () -> mayLower(first, all)))
                     .ifPresent(count -> requireConfigured(config, count));
         }
+        if (hasAdded && stored.isEmpty()) {
+            // A part that began with the default while Kafka was down must not map a key before it is replaced.
+            requireConfigured(
+                    config,
+                    Math.max(
+                            configured,
+                            TopicDefaults.fitPartitions(admin, config).partitions()));
+        }
         if (hasAdded) {
             requireEmpty(found.keySet());
+            if (stored.isEmpty()) {
+                MisplacedRows.findCount(config, found, () -> first.isUnused(all))
+                        .ifPresent(used -> requireConfigured(config, used));
+            }
         }
         List<TopicSpec> wanted = allowingMore(RawCompression.fit(specs, config.kafka(), found));
         if (stored.isPresent() || changelogs.isEmpty()) {

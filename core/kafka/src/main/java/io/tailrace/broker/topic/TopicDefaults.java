@@ -9,13 +9,17 @@ import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Topics;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.QuorumInfo;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
@@ -102,11 +106,23 @@ public final class TopicDefaults {
                         names.rawEvents(), names.rawCommands(), names.commands(), names.retry(Topics.COMMANDS))
                 .filter(visible::contains)
                 .toList();
-        // Without a stored count, partitions beyond the smallest topic's or beyond any default were probably added.
-        return stored.map(StoredCount::count)
-                .or(() -> AdminCalls.describeExisting(admin, keyed).values().stream()
-                        .map(topic -> Math.min(topic.partitions().size(), EARLIER_DEFAULT))
-                        .min(Integer::compare));
+        return stored.map(StoredCount::count).or(() -> likelyCount(admin, keyed));
+    }
+
+    /**
+     * Partitions beyond the smallest topic's or beyond any default were probably added. A topic that lacks a partition
+     * to which others were written does not count, because a broker may have recreated it with its own default.
+     */
+    private static Optional<Integer> likelyCount(Admin admin, List<String> keyed) {
+        Map<String, TopicDescription> found = AdminCalls.describeExisting(admin, keyed);
+        TreeSet<Integer> counts = new TreeSet<>();
+        found.values().forEach(topic -> counts.add(Math.min(topic.partitions().size(), EARLIER_DEFAULT)));
+        if (counts.size() > 1) {
+            AdminCalls.listOffsets(admin, AdminCalls.listPartitions(admin, found.keySet()), OffsetSpec.latest())
+                    .forEach((partition, end) -> counts.removeIf(
+                            count -> end > 0 && count <= partition.partition() && count < EARLIER_DEFAULT));
+        }
+        return counts.stream().findFirst();
     }
 
     /** Kafka lists only running brokers, so a cluster that is starting or partly down needs the further checks. */

@@ -18,6 +18,8 @@ import io.tailrace.testkit.Stack;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -59,6 +61,32 @@ class PartitionCountCheckTest {
                     producer.send(new ProducerRecord<>(first.topicNames().commands(), 0, null, null)));
 
             assertThatThrownBy(() -> start.accept(lowered)).hasMessageContaining("Set topics.partitions to 2");
+        }
+    }
+
+    @Test
+    void refusesALowerCountThatWouldMoveACapturedKey(Stack stack) {
+        KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
+        byte[] key = IntStream.range(0, 100)
+                .mapToObj(n -> Bytes.utf8("k" + n).array())
+                .filter(each -> KeyPartitions.partitionFor(each, 6) == 3)
+                .findFirst()
+                .orElseThrow();
+        try (Admin admin = stack.admin();
+                Producer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
+            TopicProvisioner provisioner = new TopicProvisioner(admin, stack.bootstrapServers(), true);
+            IntConsumer start = count -> {
+                TailraceConfig config = BrokerTestConfigs.of(stack.namespace(), kafka, count);
+                new PartitionCountCheck(admin, config)
+                        .ensureTopics(provisioner, new TopicCatalog(config).all(List.of()), List.of());
+            };
+            start.accept(3);
+            start.accept(2);
+
+            AdminCalls.await(producer.send(new ProducerRecord<>(stack.namespace() + ".raw.events", 0, key, null)));
+
+            assertThatThrownBy(() -> start.accept(2)).hasMessageContaining("Set topics.partitions to 3");
+            start.accept(1);
         }
     }
 

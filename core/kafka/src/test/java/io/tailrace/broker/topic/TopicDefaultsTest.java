@@ -1,8 +1,11 @@
 package io.tailrace.broker.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
@@ -15,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -43,6 +48,39 @@ class TopicDefaultsTest {
         assertThat(fit(config(stack, servers, Map.of("min-insync-replicas", 2))))
                 .as("added partitions do not count")
                 .containsExactly(2, 3, 2);
+    }
+
+    /** As for an engine that may neither read the stored count nor describe the other parts' topics. */
+    @Test
+    void partThatBeganWithTheDefaultRefusesLargerTopics(Stack stack) {
+        TailraceConfig omitted = config(stack, stack.bootstrapServers(), Map.of("replication", 1));
+        startEngine(stack, config(stack, stack.bootstrapServers(), Map.of("replication", 1, "partitions", 12)));
+
+        assertThatThrownBy(() -> startEngine(stack, omitted)).hasMessageContaining("Set topics.partitions to 12");
+        startEngine(stack, TopicDefaults.fitted(omitted));
+    }
+
+    @Test
+    void topicThatTheBrokerHasRecreatedDoesNotLowerTheCount(Stack stack) {
+        TailraceConfig omitted = config(stack, stack.bootstrapServers(), Map.of());
+        stack.createTopic("raw.events", 12);
+        stack.createTopic("raw.commands", 1);
+        try (Producer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(omitted.kafka()))) {
+            AdminCalls.await(
+                    producer.send(new ProducerRecord<>(omitted.topicNames().rawEvents(), 1, null, null)));
+        }
+
+        assertThat(fit(omitted).get(0)).isEqualTo(12);
+    }
+
+    private static void startEngine(Stack stack, TailraceConfig config) {
+        try (Admin admin = stack.admin()) {
+            new PartitionCountCheck(admin, config)
+                    .ensureTopics(
+                            new TopicProvisioner(admin, stack.bootstrapServers(), true),
+                            new TopicCatalog(config).engineTopics(),
+                            List.of());
+        }
     }
 
     @Test
