@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs rounds of rows and actions. After each, the trouble ends and every key must move again. No upkeep runs, because
@@ -30,6 +31,7 @@ public final class SwarmRounds {
 
     private static final int STEPS = 24;
     private static final int MAX_REST_MS = 350;
+    private static final int ROUNDS_PER_DECK_OF_ACTIONS = 3;
 
     private final Testbed testbed;
     private final Runnable supervise;
@@ -57,10 +59,14 @@ public final class SwarmRounds {
                     new SwarmOperator(testbed, connection, ledger, sender, new Random(random.nextLong()))) {
                 Deque<List<Feature>> featureHands = new ArrayDeque<>();
                 Deque<List<Action>> actionHands = new ArrayDeque<>();
+                // A rename waits for sessions to end and for two JVMs to start, which would slow a short run down.
+                Action[] allowed = Stream.of(Action.values())
+                        .filter(action -> action != Action.RENAME || rounds > ROUNDS_PER_DECK_OF_ACTIONS)
+                        .toArray(Action[]::new);
                 int round = 0;
                 do {
                     List<Feature> features = deal(featureHands, Feature.values(), 2);
-                    List<Action> actions = deal(actionHands, Action.values(), 3);
+                    List<Action> actions = deal(actionHands, allowed, ROUNDS_PER_DECK_OF_ACTIONS);
                     testbed.log(
                             "Round %d of %d: %s with %s".formatted(++round, rounds, names(features), names(actions)));
                     play(
