@@ -80,6 +80,15 @@ class ConfigPrintTest {
     }
 
     @Test
+    void operatorCanCreateTheTopicsOfARenamedSubscription() throws IOException {
+        assertThat(print(SHOP, "acls", "--subscription", "invoicing").out().lines())
+                .filteredOn(line -> line.contains("tailrace_operator") && line.contains("Create"))
+                .singleElement()
+                .asString()
+                .contains("shop.invoicing.retry", "shop.invoicing.dlq");
+    }
+
+    @Test
     void inboundAddsThePrivateTopicAndOnlyReadsTheSenders() throws IOException {
         String config = SHOP + "inbound: {crm: {topics: [leads]}}";
         List<String> acls = print(config, "acls").out().lines().toList();

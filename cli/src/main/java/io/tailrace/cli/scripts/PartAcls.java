@@ -155,6 +155,10 @@ final class PartAcls {
         for (String name : channels(Topics.COMMANDS)) {
             allow(EXECUTOR, "Create", TOPIC, topics.retry(name), topics.redelivery(name), topics.deadLetters(name));
         }
+        // A rename writes to the topics of the new name before any part has run it.
+        for (String name : subscriptions) {
+            allow(OPERATOR, "Create", TOPIC, topics.retry(name), topics.redelivery(name), topics.deadLetters(name));
+        }
     }
 
     /** Returns these channels and those of the subscriptions. */
