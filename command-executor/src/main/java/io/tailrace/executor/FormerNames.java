@@ -12,6 +12,7 @@ import io.tailrace.postgres.SubscriptionStartTable.Start;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.Admin;
@@ -36,18 +37,29 @@ final class FormerNames {
         this.subscription = subscription;
     }
 
-    /** @throws StartRefused if the subscription was renamed, and so would repeat what its new name has handled */
-    void requireCurrent() {
+    /**
+     * Returns why the subscription must wait, if it must. Half a rename would have it repeat its former name's events.
+     *
+     * @throws StartRefused if the subscription was renamed, and so would repeat what its new name has handled
+     */
+    Optional<String> unfinishedRename() {
         if (isCurrent) {
-            return;
+            return Optional.empty();
         }
-        String noted =
-                new OperationsTopic(config).read(OperationsKey.RENAMED.prefix()).get(subscription.name());
+        Map<String, String> renames = new OperationsTopic(config).read(OperationsKey.RENAMED.prefix());
+        String noted = renames.get(subscription.name());
         if (noted != null) {
             throw new StartRefused("it was renamed to %s, and would handle events a second time: use the new name"
                     .formatted(noted.split(" ", 2)[0]));
         }
-        isCurrent = true;
+        Optional<String> problem = renames.entrySet().stream()
+                .filter(rename -> rename.getValue().equals(subscription.name()))
+                .findAny()
+                .map(rename ->
+                        "'tailrace subscriptions rename %s %s' has not finished. If it was interrupted, run it again"
+                                .formatted(rename.getKey(), rename.getValue()));
+        isCurrent = problem.isEmpty();
+        return problem;
     }
 
     /** @param stored the starts of all subscriptions */

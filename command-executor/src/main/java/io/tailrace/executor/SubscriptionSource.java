@@ -117,7 +117,11 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     /** Polls for new topics, because a routed topic is created only with its first event. */
     @Override
     public Optional<Duration> refresh(Admin admin) {
-        formerNames.requireCurrent();
+        Optional<String> rename = formerNames.unfinishedRename();
+        if (rename.isPresent()) {
+            workers.markWaiting(rename.get());
+            return Optional.of(ExecutorConsumer.BACKOFF);
+        }
         compareWithMembers(admin);
         SubscribedTopics wanted = topicsOf(subscription.events());
         Map<String, Uuid> existing = finder.look(wanted, knownTopics());

@@ -3,6 +3,9 @@ package io.tailrace.operations.rename;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.SubscriptionRecords;
+import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.broker.store.StoredRow;
+import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.broker.topic.TopicCatalog;
@@ -10,10 +13,13 @@ import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredValues;
+import io.tailrace.operations.lanes.LaneView;
 import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.operations.rename.SubscriptionRows.Open;
 import io.tailrace.operations.replay.Replay;
@@ -21,19 +27,21 @@ import io.tailrace.operations.subscription.SubscriptionCleaner;
 import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.SubscriptionStartTable;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
  * Renames a subscription whose executors are stopped. Opens its clients for each call. Thread-safe.
  *
  * <table>
  * <caption>The steps, each of which a second run repeats without harm</caption>
- * <tr><td>1</td><td>notes the new name, which stops the old one from running, and tells a second run from a taken name</td></tr>
+ * <tr><td>1</td><td>notes the new name, which stops the old one, holds the new one back, and tells a second run from a taken name</td></tr>
  * <tr><td>2</td><td>hands over the rows, in one transaction for each source; from here the new name repeats no event</td></tr>
  * <tr><td>3</td><td>hands over the offsets, because a destination can outlast the inbox</td></tr>
  * <tr><td>4</td><td>sends the pending and dead rows again, because the router keeps them under the old name</td></tr>
@@ -45,6 +53,9 @@ public final class SubscriptionRenamer {
     private static final String PREFIX = OperationsKey.RENAMED.prefix();
     private static final String DONE = " done";
     private static final long PROGRESS_ROWS = 100_000;
+
+    /** Longer than a transaction of the router may stay open. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
     /**
      * What the new name has taken over.
@@ -87,7 +98,8 @@ public final class SubscriptionRenamer {
      */
     public Result rename(Replay.OperatorRequest request) {
         OperationsTopic operations = new OperationsTopic(config);
-        String noted = operations.read(PREFIX).getOrDefault(from, "");
+        Map<String, String> renames = operations.read(PREFIX);
+        String noted = renames.getOrDefault(from, "");
         if (noted.equals(to + DONE)) {
             return new Result(0, 0, 0, List.of(), true);
         }
@@ -96,11 +108,18 @@ public final class SubscriptionRenamer {
             throw new StartRefused("subscription %s was renamed to %s: %srename that one"
                     .formatted(from, other, noted.endsWith(DONE) ? "" : "repeat that interrupted run, and then "));
         }
+        renames.forEach((old, next) -> {
+            if (!old.equals(from) && (next.equals(from) || next.equals(to))) {
+                throw new StartRefused("another rename has not finished: first run tailrace subscriptions rename %s %s"
+                        .formatted(old, next));
+            }
+        });
         SubscriptionCleaner cleaner = new SubscriptionCleaner(config, from);
         try (Admin admin = KafkaClients.admin(config.kafka())) {
             config.eachSource().forEach(one -> requireStoppedAndMigrated(one, admin));
             if (noted.isEmpty()) {
                 requireOnlyTheOldName(admin);
+                requireRowsOfWaitingEvents();
             }
             config.eachSource().forEach(this::requirePayloads);
             List<String> topics = cleaner.forget(new Replay.OperatorRequest(request.id(), request.operator(), true))
@@ -108,6 +127,10 @@ public final class SubscriptionRenamer {
             Open open = countOpen(from).plus(countOpen(to));
             if (!request.dryRun()) {
                 createTopics(admin);
+                if (noted.isEmpty()) {
+                    // The checks take time, and only the note keeps an executor from beginning the new name.
+                    requireOnlyTheOldName(admin);
+                }
                 operations.write(PREFIX, Map.of(from, to));
                 config.eachSource().forEach(one -> handOver(one, admin));
                 recordNewName();
@@ -160,6 +183,42 @@ public final class SubscriptionRenamer {
                                         connection -> new SubscriptionRows(
                                                         connection, one.source().tables(), name)
                                                 .exist()));
+    }
+
+    /** Only inbox rows are handed over, and the offsets are past the events that wait in the router. */
+    private void requireRowsOfWaitingEvents() {
+        LaneView<Optional<UUID>> lanes = new LaneView<>(
+                (lane, place) -> lane.channel().equals(from),
+                record -> StoredValues.changelogValue(record, StoredRow::read)
+                        .record()
+                        .headers()
+                        .text(HeaderName.CE_ID)
+                        .flatMap(OperatorDatabase::parseUuid),
+                Integer.MAX_VALUE);
+        try {
+            new CompactedTopicReader(config.kafka(), StoredRowPrefix.changelog(config.namespace()))
+                    .scan(partition -> true, READ_TIMEOUT, lanes::apply);
+        } catch (UnknownTopicOrPartitionException noRouterHasRun) {
+            return;
+        }
+        for (TailraceConfig one : config.eachSource()) {
+            List<UUID> waiting = lanes.lanes().entrySet().stream()
+                    .filter(lane -> lane.getKey().source().equals(one.ceSource()))
+                    .flatMap(lane -> lane.getValue().values().stream().flatMap(Optional::stream))
+                    .toList();
+            List<UUID> lost = new OperatorDatabase(one.source())
+                    .call(
+                            "looking for the rows of waiting events",
+                            connection -> new SubscriptionRows(
+                                            connection, one.source().tables(), from)
+                                    .lacking(waiting));
+            if (!lost.isEmpty()) {
+                throw new StartRefused(
+                        ("the inbox has lost the rows of %d of the waiting events of %s, such as %s. Under the old name,"
+                                        + " run tailrace reconcile --since, or let them finish, and then rename it")
+                                .formatted(lost.size(), from, lost.get(0)));
+            }
+        }
     }
 
     /** The old name's dead letters and waiting rows may be the last copies of their payloads. */

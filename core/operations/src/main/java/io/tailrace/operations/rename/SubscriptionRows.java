@@ -6,6 +6,7 @@ import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.SubscriptionStartTable;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongConsumer;
@@ -66,6 +67,17 @@ final class SubscriptionRows {
     boolean exist() throws SQLException {
         return starts.read().stream().anyMatch(start -> start.subscription().equals(name))
                 || Sql.isTrue(connection, "SELECT EXISTS (SELECT FROM " + inbox + " WHERE subscription = ?)", name);
+    }
+
+    /** Returns those of the events that have no inbox row. */
+    List<UUID> lacking(List<UUID> events) throws SQLException {
+        return Sql.list(
+                connection,
+                "SELECT id FROM unnest(?::uuid[]) id WHERE NOT EXISTS (SELECT FROM %s WHERE subscription = ? AND event_id = id)"
+                        .formatted(inbox),
+                row -> row.getObject(1, UUID.class),
+                Sql.array(connection, "uuid", events, id -> id),
+                name);
     }
 
     Open countOpen() throws SQLException {

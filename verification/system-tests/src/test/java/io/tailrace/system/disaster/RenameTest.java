@@ -107,6 +107,12 @@ class RenameTest {
                 CREATE TRIGGER refuse BEFORE UPDATE OF turn ON tailrace.delivery EXECUTE FUNCTION app.refuse()""");
         pipeline.runFailing(rename);
         stack.execute("DROP FUNCTION app.refuse CASCADE");
+        try (CommandExecutor early = pipeline.newExecutor(handlers("invoicing"))) {
+            early.start();
+            awaitUntil("the new name waits", () -> early.health().detail().contains("has not finished"));
+        }
+        assertThat(pipeline.run("subscriptions rename other invoicing", REFUSED))
+                .contains("first run tailrace " + RENAME);
         assertThat(pipeline.run(rename)).contains("renamed", "billing.dlq");
 
         page.step("Start the executors");
@@ -149,6 +155,11 @@ class RenameTest {
         configure("invoicing");
         // The new name has no topics to read yet.
         assertThat(status(1)).contains("billing is neither configured nor running", "rename billing", "forget billing");
+
+        // The database loses the row of an event that stops its key in the router.
+        stack.execute("UPDATE tailrace.delivery SET subscription = 'lost'");
+        assertThat(pipeline.run(RENAME, REFUSED)).contains("has lost the rows of 1 of");
+        stack.execute("UPDATE tailrace.delivery SET subscription = 'billing'");
 
         // Only the dead letter has this payload, once the raw topic has lost it.
         stack.execute("UPDATE tailrace.delivery SET raw_offset = raw_offset + 1");
