@@ -100,10 +100,10 @@ public final class SubscriptionRenamer {
         OperationsTopic operations = new OperationsTopic(config);
         Map<String, String> renames = operations.read(PREFIX);
         String noted = renames.getOrDefault(from, "");
-        if (noted.equals(to + DONE)) {
+        if (noted.equals(to + DONE) && !wasUndoneByRestore()) {
             return new Result(0, 0, 0, List.of(), true);
         }
-        if (!noted.isEmpty() && !noted.equals(to)) {
+        if (!noted.isEmpty() && !noted.replace(DONE, "").equals(to)) {
             String other = noted.replace(DONE, "");
             throw new StartRefused("subscription %s was renamed to %s: %srename that one"
                     .formatted(from, other, noted.endsWith(DONE) ? "" : "repeat that interrupted run, and then "));
@@ -139,6 +139,15 @@ public final class SubscriptionRenamer {
             }
             return new Result(open.pending(), open.dead(), open.pauses(), topics, false);
         }
+    }
+
+    /** The old name's start is deleted with the handover of its rows, and no executor stores it again. */
+    private boolean wasUndoneByRestore() {
+        return config.sources().stream()
+                .anyMatch(source -> new OperatorDatabase(source)
+                        .call(
+                                "looking for subscription " + from,
+                                connection -> new SubscriptionRows(connection, source.tables(), from).hasStart()));
     }
 
     private void requireStoppedAndMigrated(TailraceConfig one, Admin admin) {

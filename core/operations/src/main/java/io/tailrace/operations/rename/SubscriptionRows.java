@@ -63,9 +63,13 @@ final class SubscriptionRows {
         this.starts = new SubscriptionStartTable(connection, tables);
     }
 
+    boolean hasStart() throws SQLException {
+        return starts.read().stream().anyMatch(start -> start.subscription().equals(name));
+    }
+
     /** Whether an executor has run a subscription of this name, or an application uses the name in the inbox. */
     boolean exist() throws SQLException {
-        return starts.read().stream().anyMatch(start -> start.subscription().equals(name))
+        return hasStart()
                 || Sql.isTrue(connection, "SELECT EXISTS (SELECT FROM " + inbox + " WHERE subscription = ?)", name);
     }
 

@@ -135,8 +135,17 @@ class RenameTest {
         assertThat(app.effectsOf("retrying")).containsExactly(1, 2, 3);
         assertThat(app.effectsOf("paused")).containsExactly(1);
 
-        // A deployment is rolled back.
+        // A restore brings back a database that knows only the old name.
         pipeline.stop(PipelineStage.EXECUTOR);
+        stack.execute("""
+                DELETE FROM tailrace.delivery WHERE subscription = 'billing';
+                UPDATE tailrace.delivery SET subscription = 'billing';
+                UPDATE tailrace.subscription_start SET subscription = 'billing'""");
+        pipeline.run(rename);
+        assertThat(app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE subscription = 'invoicing'"))
+                .isEqualTo(10);
+
+        // A deployment is rolled back.
         assertThat(pipeline.run("subscriptions rename billing third", REFUSED)).contains("renamed to invoicing");
         configure("billing");
         try (CommandExecutor old = pipeline.newExecutor(handlers("billing"))) {
