@@ -32,7 +32,7 @@ class ProtocolWordsTest {
                         "capture", "decode", "route", "decide", "lane", "timer", "control", "handler", "upkeep");
         assertThat(OperationsKey.values())
                 .extracting(key -> key.prefix("x"))
-                .containsExactly("begun/x/", "patterns/x/", "cleared/x/");
+                .containsExactly("begun/x/", "patterns/x/", "horizon/x/", "partitions/x/", "renamed/x/", "cleared/x/");
     }
 
     @Test
