@@ -150,9 +150,7 @@ public final class Growth implements AutoCloseable {
             obstacles.addAll(PositionGuard.obstacles(source));
         }
         obstacles.addAll(parts.runningParts());
-        if (!isLockedOut()) {
-            obstacles.addAll(otherObstacles());
-        }
+        obstacles.addAll(isLockedOut() ? parts.unknownSlots() : otherObstacles());
         return obstacles;
     }
 
@@ -199,6 +197,7 @@ public final class Growth implements AutoCloseable {
                 lockOutAndPlan(mover);
             } else {
                 listener.onStep("continuing an interrupted growth");
+                requireNone(parts.unknownSlots());
                 parts.await();
                 offsets.ensure();
             }
@@ -241,12 +240,12 @@ public final class Growth implements AutoCloseable {
             requireNone(parts.unfinishedWork());
             mover.store(plan());
         } catch (StartRefused refused) {
-            letters.cleanUp();
             for (PositionGuard.Fenced position : positionsBySource.values()) {
                 position.open(position.require(), from);
             }
             PartitionHistory.store(config, StoredCount.ready(from));
             listener.onStep("nothing was moved, so the parts may run again with " + Plural.of(from, "partition"));
+            letters.cleanUp(); // Last, because a run that finds the parts locked out does not create its topic again.
             throw refused;
         }
     }

@@ -6,6 +6,7 @@ import io.tailrace.broker.client.WriteBudget;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
@@ -39,6 +40,9 @@ public final class RecordMover implements AutoCloseable {
     /** A topic may hold larger records than the configuration now allows. */
     private static final int MIN_REQUEST_BYTES = 32 << 20;
 
+    /** A long stretch of records that need no copy would otherwise outlast the transaction, in every run. */
+    public static final Duration COMMIT_INTERVAL = Duration.ofSeconds(2);
+
     private static final String CURSOR = "cursor/";
 
     /** Chooses the records to write for one that was read. They commit together. */
@@ -57,6 +61,7 @@ public final class RecordMover implements AutoCloseable {
     private final WriteBudget budget = new WriteBudget(System::nanoTime);
     private final Map<String, String> notes = new HashMap<>();
     private boolean isInTransaction;
+    private Deadline commitDue = Deadline.after(COMMIT_INTERVAL);
     private long uncommitted;
 
     private RecordMover(KafkaConfig from, TailraceConfig to, String job, LongConsumer onBatch) {
@@ -154,7 +159,7 @@ public final class RecordMover implements AutoCloseable {
         }
         read(new Range(range.partition(), start, range.end()), record -> {
             copier.copiesOf(record).forEach(this::send);
-            if (budget.isUsedUp()) {
+            if (mustCommit()) {
                 store(Map.of(cursor, Long.toString(record.offset() + 1)));
             }
         });
@@ -165,7 +170,7 @@ public final class RecordMover implements AutoCloseable {
     public void copyWithoutCursor(Range range, Copier copier) {
         read(range, record -> {
             copier.copiesOf(record).forEach(this::send);
-            if (budget.isUsedUp()) {
+            if (mustCommit()) {
                 commit();
             }
         });
@@ -213,8 +218,13 @@ public final class RecordMover implements AutoCloseable {
         if (!isInTransaction) {
             producer.beginTransaction();
             isInTransaction = true;
+            commitDue = Deadline.after(COMMIT_INTERVAL);
         }
         producer.send(record);
+    }
+
+    private boolean mustCommit() {
+        return budget.isUsedUp() || (isInTransaction && commitDue.isExpired());
     }
 
     private void commit() {

@@ -116,7 +116,7 @@ public record StoppedParts(Admin admin, Inventory inventory, Consumer<String> pr
 
     /** Returns what the parts or an operator must finish first, each with its fix. Call {@link #await} before. */
     public List<String> unfinishedWork() {
-        return Stream.of(unreadRawRecords().stream(), unknownSlots(), losses(), runningReplays())
+        return Stream.of(unreadRawRecords().stream(), unknownSlots().stream(), losses(), runningReplays())
                 .flatMap(each -> each)
                 .toList();
     }
@@ -135,12 +135,13 @@ public record StoppedParts(Admin admin, Inventory inventory, Consumer<String> pr
         }
     }
 
-    private Stream<String> unknownSlots() {
+    /** Names each source that has a position, but is missing in the configuration. Its records would be left behind. */
+    public List<String> unknownSlots() {
         Set<String> configured =
                 config().eachSource().stream().map(TailraceConfig::slot).collect(Collectors.toSet());
         String positions = config().topicNames().positions();
         if (AdminCalls.describeExisting(admin, List.of(positions)).isEmpty()) {
-            return Stream.empty(); // No engine has run, which the guard of its position reports.
+            return List.of(); // No engine has run, which the guard of its position reports.
         }
         return new CompactedTopicReader(config().kafka(), positions)
                 .read(RecordMover.READ_TIMEOUT, live -> Optional.of(live.key().utf8())).values().stream()
@@ -148,7 +149,8 @@ public record StoppedParts(Admin admin, Inventory inventory, Consumer<String> pr
                         .map(slot -> ("The namespace also has a source with slot %1$s. Use a configuration with all"
                                         + " sources. If that source is gone for good, write a tombstone with the key"
                                         + " %1$s to partition 0 of %2$s")
-                                .formatted(slot, positions));
+                                .formatted(slot, positions))
+                        .toList();
     }
 
     /** A part records a loss only when it meets the new topic. */

@@ -15,6 +15,7 @@ import io.tailrace.broker.read.NewestPosition;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.cli.topics.Growth;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -63,6 +64,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -162,6 +165,59 @@ class GrowTest {
         String unscrubbed = "SELECT count(*) FROM tailrace.internal_command WHERE payload::text LIKE '%4711%'";
         await("erased secrets").atMost(TIMEOUT).until(() -> app.queryLong(unscrubbed) == 0);
         awaitAllRows();
+    }
+
+    @Test
+    void keepsRowsThatWaitThroughTwoGrowths() throws Exception {
+        stack.forbidWrites(stack.createTopic("events.down", 1));
+        startParts();
+        fillRouterAndDeadLetters();
+        awaitIdleRouter();
+        pipeline.stop(ENGINE).stop(EXECUTOR).stop(ROUTER);
+        assertThatThrownBy(() -> grow(message -> {
+                    if (message.startsWith("moving")) {
+                        throw new Killed();
+                    }
+                }))
+                .isInstanceOf(Killed.class);
+        assertThat(pipeline.run(settings -> settings.with("source.name", "another"), "topics grow --to 4", 3))
+                .contains("Use a configuration with all sources");
+        pipeline.run("topics grow --to 4");
+
+        pipeline.configure(settings -> settings.with("topics.partitions", "4"));
+        startParts();
+        appendToAllKeys();
+        leaveUnreadRecords();
+        pipeline.run("topics grow --to 8");
+
+        pipeline.configure(settings -> settings.with("topics.partitions", "8").route("late.*"));
+        startParts();
+        appendToAllKeys();
+        awaitIdleRouter();
+        mend();
+        awaitAllRows();
+        await("no dead letters").atMost(TIMEOUT).until(this::deadLetters, List::isEmpty);
+        assertThat(pipeline.run("verify --since 1h")).contains("Clean: no row is missing or doubled.");
+    }
+
+    @Test
+    void commitsWhileItPassesRecordsThatNeedNoCopy() {
+        stack.createTopic("operations", 1);
+        TopicPartition sparse = new TopicPartition(stack.createTopic("sparse", 1), 0);
+        try (SyncProducer producer = new SyncProducer(pipeline.config())) {
+            producer.write(Collections.nCopies(3, new ProducerRecord<>(sparse.topic(), 0, new byte[1], new byte[1])));
+        }
+        List<Long> batches = new ArrayList<>();
+        try (RecordMover mover = RecordMover.open(pipeline.config().kafka(), pipeline.config(), "test", batches::add)) {
+            mover.copy("sparse", new RecordMover.Range(sparse, 0, 3), record -> {
+                if (record.offset() == 1) {
+                    await().until(Deadline.after(RecordMover.COMMIT_INTERVAL)::isExpired);
+                    return List.of();
+                }
+                return List.of(RecordMover.copyTo(0, record));
+            });
+        }
+        assertThat(batches).containsExactly(1L, 1L);
     }
 
     @Test
