@@ -207,6 +207,10 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
             case NO_PAYLOAD -> new Remedy("""
                     Only the outbox has these payloads. Insert the events again with new ids, because consumers drop an id
                     that they know. Then accept the empty ones. This accepts all missing rows, so mend any others first:""", "tailrace verify " + window + source + " --accept missing");
+            case RAW_DELETED -> new Remedy("""
+                    Raw records of later events were deleted, so a recovery would send those a second time. Insert the missing
+                    events again with their ids instead. Then accept the lost ones. This accepts all missing rows, so mend any
+                    others first:""", "tailrace verify " + window + source + " --accept missing");
             case DOUBLED -> new Remedy("""
                     A copy cannot be taken back. Subscriptions drop it; tell other consumers to drop it by its ce_id. Keep the
                     brokers' logs, to find the cause. Then accept the copies:""", "tailrace verify " + window + source + " --accept doubled");

@@ -4,7 +4,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.Fact.Kind;
 import io.tailrace.operations.verify.Finding.Fault;
 import io.tailrace.operations.verify.VerifyReport.Gap;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -34,9 +33,6 @@ final class EventJudge {
     private static final String NAME_FORMER =
             ". Name the route's former topics with --also-topic, or its present one if it has not changed";
 
-    /** The remedy of an uncaptured row begins up to this much before the row, and must not reach beyond the horizon. */
-    private static final Duration HORIZON_MARGIN = Duration.ofSeconds(2);
-
     private final Look look;
     private final TopicEvidence topics;
     private final Destinations destinations;
@@ -55,7 +51,7 @@ final class EventJudge {
             String rawTopic,
             Optional<Gap> engineGap,
             Optional<Instant> horizon) {
-        this.horizon = horizon.map(time -> time.plus(HORIZON_MARGIN));
+        this.horizon = horizon.map(time -> time.plus(Tally.RECOVERY_MARGIN));
         this.look = look;
         this.topics = topics;
         this.destinations = destinations;

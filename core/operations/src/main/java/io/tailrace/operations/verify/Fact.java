@@ -99,10 +99,12 @@ record Fact(
         return kind == Kind.COPY || kind == Kind.RESENT_COPY;
     }
 
-    /** The end of a dead letter may state neither name nor key. */
+    /** A discard states neither the name nor the commit time, but it follows the commit. */
     boolean isOfSameCommit(Fact other) {
-        return committed == other.committed
-                && (other.name.isEmpty() || (name.equals(other.name) && key.equals(other.key)));
+        return key.equals(other.key)
+                && (other.kind == Kind.CLEARED
+                        ? committed <= other.time
+                        : committed == other.committed && (other.name.isEmpty() || name.equals(other.name)));
     }
 
     Fact at(String otherTopic, int otherPartition, long otherOffset) {

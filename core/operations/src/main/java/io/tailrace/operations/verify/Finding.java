@@ -39,6 +39,8 @@ public record Finding(
         SKIPPED,
         /** An event has arrived without the payload that its transaction committed. */
         NO_PAYLOAD,
+        /** Like {@link #NOT_CAPTURED}, but a recovery would also publish later events whose raw records were deleted. */
+        RAW_DELETED,
         /** An event is in the raw topic or in a destination more than once. */
         DOUBLED;
 
@@ -60,6 +62,10 @@ public record Finding(
                 copies,
                 hasRaw ? row.partition() : -1,
                 hasRaw ? row.offset() : -1);
+    }
+
+    Finding with(Fault other) {
+        return new Finding(channel, id, name, key, other, evidence, since, copies, rawPartition, rawOffset);
     }
 
     public Verdict verdict() {

@@ -5,6 +5,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Finding.Fault;
 import io.tailrace.operations.verify.VerifyReport.Gap;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,6 +34,9 @@ final class Tally {
                     .formatted(MAX_SUSPECTS),
             false);
 
+    /** The recovery of an uncaptured row begins up to this much before the row. */
+    static final Duration RECOVERY_MARGIN = Duration.ofSeconds(2);
+
     private record Note(String channel, String text) {}
 
     private record Suspicion(UUID id, String channel, boolean isDouble, long version) {
@@ -51,6 +55,7 @@ final class Tally {
     private final Map<String, Long> unjudgedSince = new HashMap<>();
     private long unreadRows;
     private long unreadSince = Long.MAX_VALUE;
+    private long recoverableAfter = Long.MIN_VALUE;
     private boolean needsEngine;
     private boolean hasAllCommands = true;
 
@@ -110,6 +115,11 @@ final class Tally {
 
     void remark(String text) {
         remarks.add(text);
+    }
+
+    /** Records that a recovery which reaches back to this time would double an event. */
+    void keepRecoveryAfter(long time) {
+        recoverableAfter = Math.max(recoverableAfter, time);
     }
 
     /** Records that only part of the command table was searched. */
@@ -213,6 +223,10 @@ final class Tally {
         List<Gap> counted = new ArrayList<>();
         gaps.forEach(
                 (gap, rows) -> counted.add(rows == 0 ? gap : new Gap(rows(rows) + ": " + gap.text(), gap.isLasting())));
+        findings.replaceAll(each -> each.fault() == Fault.NOT_CAPTURED
+                        && each.since().minus(RECOVERY_MARGIN).toEpochMilli() <= recoverableAfter
+                ? each.with(Fault.RAW_DELETED)
+                : each);
         findings.sort(Comparator.comparing(Finding::since).thenComparing(Finding::id));
         Map<String, Instant> judgedUntil = new HashMap<>();
         for (String channel : counts.keySet()) {

@@ -62,6 +62,8 @@ final class TopicEvidence {
     private final WindowReader reader;
     private final Look look;
     private final Destinations destinations;
+    private final PartitionHistory partitions;
+    private final DeletedRawRecords deletedRaw;
     private final Map<String, Coverage> coverage = new HashMap<>();
 
     /** By channel, the first reason why a row that Kafka holds might not have been seen. */
@@ -79,6 +81,8 @@ final class TopicEvidence {
         this.reader = reader;
         this.look = look;
         this.destinations = destinations;
+        this.partitions = PartitionHistory.readIfAllowed(config);
+        this.deletedRaw = new DeletedRawRecords(ceSource, partitions);
         config.subscriptions()
                 .forEach(each -> histories.put(
                         each.name(),
@@ -101,6 +105,9 @@ final class TopicEvidence {
         beforeTopics.accept(TopicOrder.of(config, destinations));
 
         readRaw(rawEvents, Topics.EVENTS, routed);
+        if (coverageOf(rawEvents).exists() && blindSpot(Topics.EVENTS).isEmpty()) {
+            deletedRaw.setLogStarts(reader.logStarts(rawEvents));
+        }
         readRaw(topics.rawCommands(), Topics.COMMANDS, routed);
         readStore(StoredRowPrefix.changelog(config.namespace()), look.readInboxStateFrom(), this::waitingRow);
         readStore(TopicOrder.dueChangelog(config), look.readFrom(), this::scheduledCommand);
@@ -124,6 +131,10 @@ final class TopicEvidence {
     /** The offsets below which the executors of a channel had finished before any topic was read. */
     Map<TopicPartition, Long> finishedBy(String channel) {
         return finishedByExecutors.getOrDefault(channel, Map.of());
+    }
+
+    DeletedRawRecords deletedRaw() {
+        return deletedRaw;
     }
 
     Map<String, SubscriptionHistory> subscriptions() {
@@ -314,7 +325,6 @@ final class TopicEvidence {
 
     /** The audit feed only says where to look. It never proves a delivery. */
     private void readAuditFeed() {
-        PartitionHistory partitions = PartitionHistory.readIfAllowed(config);
         read(window(topics.auditFeed(), false), List.of(Topics.EVENTS), record -> {
             Headers headers = KafkaHeaders.fromKafka(record.headers());
             String named = headers.text(HeaderName.DESTINATION).orElse("");
@@ -365,6 +375,9 @@ final class TopicEvidence {
                 .filter(look::includes)
                 .map(id -> {
                     look.locate(id, record);
+                    if (channel.equals(Topics.EVENTS)) {
+                        deletedRaw.add(kind, headers);
+                    }
                     String name = headers.text(HeaderName.CE_TYPE).orElse("");
                     String key = headers.text(HeaderName.CE_PARTITIONKEY).orElse("");
                     return new Fact(

@@ -283,6 +283,7 @@ public final class Verifier {
         progress.stage("reading the topics");
         TopicEvidence topics = new TopicEvidence(config, reader, look, destinations);
         topics.read(inOrder -> beginReading(look, inOrder, reader));
+        tally.keepRecoveryAfter(topics.deletedRaw().newestCommit());
         // A topic that cannot be read may hide a double, or rows that nothing else names.
         config.channels().forEach(channel -> topics.blindSpot(channel).ifPresent(tally::add));
         EventJudge events =

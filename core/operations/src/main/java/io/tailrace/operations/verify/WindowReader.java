@@ -147,6 +147,11 @@ final class WindowReader implements AutoCloseable {
         }
     }
 
+    /** Returns the first retained offset of each partition. */
+    Map<TopicPartition, Long> logStarts(String topic) {
+        return AdminCalls.listOffsets(admin, AdminCalls.listPartitions(admin, List.of(topic)), OffsetSpec.earliest());
+    }
+
     /** Returns the first offset at or after a time in each partition, or its end. */
     Map<TopicPartition, Long> offsetsAt(String topic, long time) {
         return starts(

@@ -95,6 +95,29 @@ class VerifyLossesTest {
 
     @Test
     @Tag("long")
+    void advisesNoRecoveryThatWouldDoubleLaterEvents(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            UUID lost = pipeline.app.insertEvent(SOLD, "order-1", 1);
+            pipeline.awaitRecords(pipeline.sales, 1);
+            pipeline.deleteRecords(pipeline.sales);
+            pipeline.app.insertEvent(SOLD, "order-1", 2);
+            pipeline.awaitRecords(pipeline.sales, 1);
+            pipeline.deleteRecords(pipeline.parts.topics().rawEvents());
+
+            String output = pipeline.expectWrong("missing events", List.of(lost));
+            assertThat(output).doesNotContain("engine recover");
+            stack.execute("""
+                    INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload)
+                    SELECT id, event_name, ordering_key, payload FROM tailrace.outbox WHERE id = '%s'""".formatted(lost));
+            pipeline.awaitRecords(pipeline.sales, 2);
+            pipeline.mend(output);
+            assertThat(pipeline.report().findings()).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("long")
     void leavesRowsBeforeRecoveryIntoNewTopicsToTheOldOnes(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
             String raw = pipeline.parts.topics().rawEvents();
