@@ -227,6 +227,11 @@ public final class ClusterMove {
             if (copy.isPlanned() && from.state() == State.READY) {
                 throw new StartRefused(to.usedMessage());
             }
+            // An engine may have used such a position, and its records would stay behind.
+            if (copy.isPlanned()
+                    && !sources.stream().allMatch(source -> source.before().isBlocked())) {
+                throw new StartRefused("An abort of this move was interrupted. Repeat the verb with --abort");
+            }
             if (!copy.isPlanned()) {
                 progress.accept("blocking the old cluster");
                 from.leaveFor(to.id().orElseThrow());

@@ -88,7 +88,11 @@ final class MoveVerb extends Verb.WithOutput {
                     ? "moved, and copied " + Plural.of(copied, "record")
                     : "nothing, the move was already complete";
             log(next, result);
-            print(old, next, result, "start the parts, and start your consumers at the earliest offset");
+            print(
+                    old,
+                    next,
+                    result,
+                    "start the parts; your consumers finish the old cluster, then start at the earliest offset");
             notes(next).forEach(note -> err().println("note: " + ProgramName.inMessage(note)));
         }
         return ExitCodes.OK;

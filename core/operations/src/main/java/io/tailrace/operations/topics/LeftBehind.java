@@ -88,13 +88,20 @@ record LeftBehind(Admin admin, Inventory inventory, RoutesConfig routes) {
                                         .formatted(topic.inbound(), topic.topic()));
     }
 
-    /** Returns the subscriptions that have run for a source, with the patterns of their last start. */
+    /**
+     * Returns a source's subscriptions with the patterns of their last start. Executors of release 0.1.0 stored none, so
+     * the configured ones stand in.
+     */
     static List<SubscriptionConfig> subscriptions(TailraceConfig source, Inventory inventory) {
         Map<String, String> patterns = new OperationsTopic(source).read(OperationsKey.PATTERNS.prefix());
         return inventory.subscriptions().stream()
-                .flatMap(name -> Stream.ofNullable(patterns.get(group(source, name) + "/last-start"))
+                .flatMap(name -> Optional.ofNullable(patterns.get(group(source, name) + "/last-start"))
                         .filter(text -> !text.isEmpty())
-                        .map(text -> new SubscriptionConfig(name, text.lines().toList())))
+                        .map(text -> new SubscriptionConfig(name, text.lines().toList()))
+                        .or(() -> source.subscriptions().stream()
+                                .filter(each -> each.name().equals(name))
+                                .findAny())
+                        .stream())
                 .toList();
     }
 

@@ -16,6 +16,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.engine.PositionGuard;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.system.fixture.BillingHandler;
@@ -147,6 +148,13 @@ class ClusterMoveTest {
             pipeline.stop(PipelineStage.ENGINE).stop(PipelineStage.EXECUTOR).stop(PipelineStage.ROUTER);
             assertThat(tryMove(next, old, "closing the old cluster"::equals)).isFalse();
             assertThatThrownBy(() -> startAndClose(PipelineStage.ENGINE, old)).hasMessageContaining("is moving");
+
+            // An abort that is killed before its last write leaves this.
+            try (PositionGuard guard = PositionGuard.acquire(old)) {
+                PositionGuard.Fenced position = guard.fence();
+                position.open(position.require(), 2);
+            }
+            assertThat(pipeline.run(on(newBroker.bootstrapServers()), move, 3)).contains("was interrupted");
 
             assertThat(pipeline.run(on(newBroker.bootstrapServers()), move + " --abort", 0))
                     .contains("aborted");
