@@ -216,7 +216,7 @@ public final class ExecutorPart implements Part {
                 admin -> refreshCommands(admin, commandTopics, peers),
                 new ChannelHandlers(Topics.COMMANDS, handlers),
                 peers,
-                pool,
+                pool.openChannel(Topics.COMMANDS),
                 clock);
         handled.forEach(each -> openSubscription(each, webhooks.get(each.name()), pool));
         workers.startSource();
@@ -250,7 +250,7 @@ public final class ExecutorPart implements Part {
                 new SubscriptionSource(config, () -> routes, subscription, channel, clock),
                 new ChannelHandlers(subscription.name(), handlers, webhook),
                 null,
-                pool,
+                pool.openChannel(subscription.name()),
                 clock);
     }
 

@@ -2,8 +2,8 @@ package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import com.zaxxer.hikari.HikariPoolMXBean;
 import com.zaxxer.hikari.SQLExceptionOverride;
+import com.zaxxer.hikari.pool.HikariPool;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.executor.connection.HandlerErrorKind;
@@ -12,9 +12,9 @@ import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -25,34 +25,36 @@ import org.slf4j.LoggerFactory;
  * demand has fallen.
  *
  * <p>The pool has room for all workers of all channels at once. {@link WorkerCounts} bounds what a channel holds, so a
- * busy channel cannot take the connections of another. Thread-safe.
+ * busy channel cannot take the connections of another. The server may grant fewer, so each channel also has
+ * {@linkplain ChannelPool one of its own}. Thread-safe.
  */
 final class ExecutorPool extends HikariDataSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExecutorPool.class);
 
     /** After this wait without a new connection, a worker treats the database as down. */
-    private static final Duration BORROW_TIMEOUT = Duration.ofSeconds(2);
+    static final Duration BORROW_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Duration SOCKET_TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
     /** The pool keeps as many connections as it has lent at once during such an interval, and one more. */
     private static final Duration SHRINK_INTERVAL = Duration.ofSeconds(10);
 
-    /** For a channel's pauses, leases, flushes and checks. */
-    private static final int BACKGROUND_CONNECTIONS = 4;
+    /** For a channel's pauses, leases, flushes and checks, besides its own connection. */
+    private static final int BACKGROUND_CONNECTIONS = 3;
 
     /** Each claim sets these values too. That costs the server six system calls, unless its session already has them. */
     private static final String KEEPALIVES =
             "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3";
 
-    private final HikariPoolMXBean counts = getHikariPoolMXBean();
+    private final HikariPool pool = (HikariPool) getHikariPoolMXBean();
+    private final List<ChannelPool> channels = new CopyOnWriteArrayList<>();
     private final AtomicInteger mostLent = new AtomicInteger();
     private final BackgroundLoop shrinker = BackgroundLoop.every(
             "tailrace-executor-pool", SHRINK_INTERVAL, this::shrink, bug -> LOG.warn("Failed to shrink the pool", bug));
 
     ExecutorPool(String source, DataSource logins, int maxConnections) {
-        super(settings(source, logins, maxConnections));
+        super(settings("tailrace-executor-" + source, logins, maxConnections));
     }
 
     /**
@@ -73,9 +75,9 @@ final class ExecutorPool extends HikariDataSource {
         return pool;
     }
 
-    private static HikariConfig settings(String source, DataSource logins, int maxConnections) {
+    private static HikariConfig settings(String name, DataSource logins, int maxConnections) {
         HikariConfig pool = new HikariConfig();
-        pool.setPoolName("tailrace-executor-" + source);
+        pool.setPoolName(name);
         pool.setDataSource(logins);
         pool.setMaximumPoolSize(maxConnections);
         pool.setMinimumIdle(1);
@@ -87,24 +89,27 @@ final class ExecutorPool extends HikariDataSource {
         return pool;
     }
 
-    /**
-     * Waits for as long as the pool grows. HikariCP opens one connection at a time, so with slow logins one channel's burst
-     * would look like an outage to all.
-     */
-    @Override
-    public Connection getConnection() throws SQLException {
-        while (true) {
-            int before = counts.getTotalConnections();
-            try {
-                Connection connection = super.getConnection();
-                mostLent.accumulateAndGet(counts.getActiveConnections(), Math::max);
-                return connection;
-            } catch (SQLTransientConnectionException timedOut) {
-                if (counts.getTotalConnections() <= before) {
-                    throw timedOut;
-                }
-            }
-        }
+    /** Opens a channel's own connection in the background. The result closes with this pool. */
+    ChannelPool openChannel(String name) {
+        ChannelPool channel = new ChannelPool(settings(getPoolName() + "-own-" + name, getDataSource(), 1), this);
+        channels.add(channel);
+        return channel;
+    }
+
+    Connection borrow(long timeoutMillis) throws SQLException {
+        Connection connection = pool.getConnection(timeoutMillis);
+        mostLent.accumulateAndGet(pool.getActiveConnections(), Math::max);
+        return connection;
+    }
+
+    /** The open connections, without the channels' own. */
+    int size() {
+        return pool.getTotalConnections();
+    }
+
+    void softEvictAll() {
+        pool.softEvictConnections();
+        channels.forEach(ChannelPool::softEvictOwn);
     }
 
     /**
@@ -112,11 +117,11 @@ final class ExecutorPool extends HikariDataSource {
      * thread that polls, because it gives a thread the connection that the thread has used last.
      */
     void shrink() {
-        int lent = counts.getActiveConnections();
-        int surplus = counts.getTotalConnections() - Math.max(lent, mostLent.getAndSet(lent)) - 1;
+        int lent = pool.getActiveConnections();
+        int surplus = pool.getTotalConnections() - Math.max(lent, mostLent.getAndSet(lent)) - 1;
         try {
-            for (; surplus > 0 && counts.getIdleConnections() > 1; surplus--) {
-                Connection idle = super.getConnection();
+            for (; surplus > 0 && pool.getIdleConnections() > 1; surplus--) {
+                Connection idle = getConnection();
                 idle.close();
                 evictConnection(idle);
             }
@@ -128,6 +133,7 @@ final class ExecutorPool extends HikariDataSource {
     @Override
     public void close() {
         shrinker.close();
+        channels.forEach(ChannelPool::close);
         super.close();
     }
 

@@ -117,7 +117,7 @@ class FootprintTest {
         }
     }
 
-    /** HikariCP keeps one such thread for each pool. */
+    /** HikariCP keeps one such thread for each pool, and for each channel's own connection. */
     @Test
     void hasOneDatabasePool() {
         Set<Thread> threads = new HashSet<>(Thread.getAllStackTraces().keySet());
@@ -125,6 +125,7 @@ class FootprintTest {
 
         assertThat(threads)
                 .filteredOn(thread -> thread.getName().endsWith("housekeeper"))
+                .filteredOn(thread -> !thread.getName().contains("-own-"))
                 .hasSize(1);
     }
 }
