@@ -32,6 +32,7 @@ import io.tailrace.router.output.RecordRedactor;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.state.StateSplit;
 import io.tailrace.router.streams.RouterStateDirectory;
 import io.tailrace.router.streams.StreamsSettings;
 import io.tailrace.testkit.MutableClock;
@@ -42,8 +43,10 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -113,9 +116,8 @@ public final class SimulatedRouter implements AutoCloseable {
 
     private final MutableClock clock;
     private final SimulatedBroker broker;
-    private final SimulatedContracts contracts = new SimulatedContracts();
-    private final ReloadableRoutes routes =
-            new ReloadableRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of())));
+    private final SimulatedContracts contracts;
+    private final ReloadableRoutes routes;
     private final Path directory;
     private final SimulatedStores stores;
     private RouterOptions options;
@@ -126,11 +128,73 @@ public final class SimulatedRouter implements AutoCloseable {
 
     /** @param directory state directory for this router alone */
     public SimulatedRouter(MutableClock clock, SimulatedBroker broker, Path directory, RouterOptions options) {
+        this(
+                clock,
+                broker,
+                directory,
+                options,
+                new SimulatedContracts(),
+                new ReloadableRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()))));
+    }
+
+    private SimulatedRouter(
+            MutableClock clock,
+            SimulatedBroker broker,
+            Path directory,
+            RouterOptions options,
+            SimulatedContracts contracts,
+            ReloadableRoutes routes) {
+        this.contracts = contracts;
+        this.routes = routes;
         this.clock = clock;
         this.broker = broker;
         this.directory = directory;
         this.stores = new SimulatedStores(clock::millis);
         this.options = options;
+    }
+
+    /** Returns the empty task of an added partition, which shares this task's routes and contracts. */
+    public SimulatedRouter newTask(int partition) {
+        return new SimulatedRouter(clock, broker, directory.resolve("task-" + partition), options, contracts, routes);
+    }
+
+    /** Whether the task is stopped and has no waiting rows, so that no timer of it can fire. */
+    public boolean isAsleep() {
+        return driver == null && describeWaitingRows().isEmpty();
+    }
+
+    /**
+     * Hands this stopped task's entries to the tasks that the split chooses.
+     *
+     * @param tasks all tasks, by their new partition
+     * @param maxMoves after how many moved entries the split is killed
+     */
+    public void split(StateSplit split, List<SimulatedRouter> tasks, int maxMoves) {
+        stores.entries(RouterTopology.WAITING_STORE)
+                .forEach((key, row) -> split.learn(Bytes.of(key.get()), Bytes.of(row)));
+        Stream.of(StateSplit.Store.values())
+                .flatMap(store -> stores.entries(nameOf(store)).entrySet().stream()
+                        .map(entry -> split.split(store, Bytes.of(entry.getKey().get()), Bytes.of(entry.getValue()))))
+                .filter(writes -> !writes.isEmpty())
+                .limit(maxMoves)
+                .flatMap(List::stream)
+                .toList()
+                .forEach(write -> tasks.get(write.partition())
+                        .stores
+                        .append(
+                                nameOf(write.store()),
+                                org.apache.kafka.common.utils.Bytes.wrap(
+                                        write.key().array()),
+                                Optional.ofNullable(array(write.value()))));
+    }
+
+    private static String nameOf(StateSplit.Store store) {
+        return store.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Drops the stale state directory, as a router does that meets another cluster. */
+    public void dropStaleDirectory() {
+        staleDirectory = null;
     }
 
     public static Topics topics() {

@@ -73,6 +73,16 @@ final class SimulatedStores implements Function<String, KeyValueBytesStoreSuppli
                 .put(write.key(), new ChangelogEntry(write.value(), clock.getAsLong()));
     }
 
+    /** Returns a copy of a store's committed entries. */
+    NavigableMap<Bytes, byte[]> entries(String store) {
+        return new TreeMap<>(disk.getOrDefault(store, new TreeMap<>()));
+    }
+
+    /** Writes to the changelog of a stopped router, which reads it at its next start. */
+    void append(String store, Bytes key, Optional<byte[]> value) {
+        persist(new Write(store, key, value));
+    }
+
     DirectorySnapshot snapshot() {
         Map<String, NavigableMap<Bytes, byte[]>> stores = new HashMap<>();
         disk.forEach((name, store) -> stores.put(name, new TreeMap<>(store)));

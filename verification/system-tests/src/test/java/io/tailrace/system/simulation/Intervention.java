@@ -138,6 +138,22 @@ interface Intervention extends SimulationStep {
         }
     }
 
+    /** An operator runs {@code topics grow}. A first run is killed after it has moved some entries of the state. */
+    record Grow(int factor, int firstMoves) implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) {
+            world.grow(factor, firstMoves);
+        }
+    }
+
+    /** An operator runs {@code topics move}. */
+    record Move() implements Intervention {
+        @Override
+        public void apply(SimulatedPipeline world) {
+            world.move();
+        }
+    }
+
     /** Upkeep makes a pass, which looks for overdue commands. */
     record Upkeep() implements Intervention {
         @Override

@@ -40,6 +40,7 @@ final class ScenarioGenerator {
     private final boolean hasScheduledRows;
     private final boolean hasLateReplies;
     private final boolean hasRenames;
+    private final boolean hasDowntimes;
     private final int maxBurst;
     private final int longestPass;
     private int rows;
@@ -52,6 +53,7 @@ final class ScenarioGenerator {
         this.hasScheduledRows = random.nextBoolean();
         this.hasLateReplies = random.nextBoolean();
         this.hasRenames = seed % 3 == 0;
+        this.hasDowntimes = seed % 5 == 0;
         this.longestPass = random.nextBoolean() ? 1 : TIMES.size() - 1;
         this.maxBurst = isSmall ? 5 : pick(new Integer[] {1, 3, 8});
     }
@@ -102,7 +104,26 @@ final class ScenarioGenerator {
             steps.addAll(List.of(
                     new SimulationStep.Work(), new SimulationStep.Pass(TIMES.get(1)), new SimulationStep.Work()));
         }
-        return new SimulationScenario(random.nextInt(3) == 0 ? 3 : 1_000, atLeastOnce, steps);
+        int laneRows = random.nextInt(3) == 0 ? 3 : 1_000;
+        for (int left = hasDowntimes ? 1 + random.nextInt(2) : 0; left > 0; left--) {
+            steps.addAll(1 + random.nextInt(steps.size()), downtime(hasCommands, hasEvents));
+        }
+        return new SimulationScenario(laneRows, atLeastOnce, steps);
+    }
+
+    /** It matters most to a key whose rows wait, are unread, and are not yet published. */
+    private List<SimulationStep> downtime(boolean hasCommands, boolean hasEvents) {
+        Supplier<SimulationStep> row = () -> hasCommands && (!hasEvents || random.nextBoolean()) ? command() : event();
+        List<SimulationStep> steps = new ArrayList<>();
+        if (random.nextBoolean()) {
+            steps.add(hasLateReplies ? new SimulationStep.Advance() : new SimulationStep.Work());
+        }
+        steps.addAll(List.of(row.get(), new SimulationStep.Publish(random.nextInt(maxBurst + 1), 0), row.get()));
+        steps.add(
+                random.nextInt(3) == 0
+                        ? new Intervention.Move()
+                        : new Intervention.Grow(2 + random.nextInt(2), random.nextInt(6)));
+        return steps;
     }
 
     private List<SimulationStep> trouble(List<Supplier<SimulationStep>> troubles) {

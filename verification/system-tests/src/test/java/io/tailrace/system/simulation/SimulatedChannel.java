@@ -39,6 +39,8 @@ record SimulatedChannel(String name, RowTable table, String source) {
     /** Measured in real time, and long enough never to expire on a slow machine. */
     private static final Duration TIMEOUT = Duration.ofHours(1);
 
+    private static final int GENERATION_SHIFT = 40;
+
     static SimulatedChannel ofCommands() {
         return new SimulatedChannel(Topics.COMMANDS, new CommandTable(TableNames.DEFAULT, TIMEOUT), TOPICS.commands());
     }
@@ -62,11 +64,11 @@ record SimulatedChannel(String name, RowTable table, String source) {
     }
 
     /** Decodes a record as the real executor does. */
-    DueRecord decode(TopicRecord record, int partition, long offset) {
+    DueRecord decode(TopicRecord record, int partition, long offset, int generation) {
         boolean redelivered = record.topic().equals(redelivery());
         Headers headers = record.headers();
         Place seq = headers.place(HeaderName.SEQ).orElseThrow();
-        Place first = isSubscription() ? seq : new Place(seq.epoch(), offset);
+        Place first = isSubscription() ? seq : new Place(seq.epoch(), ((long) generation << GENERATION_SHIFT) + offset);
         UUID id = UUID.fromString(headers.text(HeaderName.CE_ID).orElseThrow());
         ClaimRequest row = new ClaimRequest(
                 id,

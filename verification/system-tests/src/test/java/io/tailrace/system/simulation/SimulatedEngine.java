@@ -1,5 +1,7 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.publish.ResumeCursor;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
@@ -26,6 +28,7 @@ final class SimulatedEngine {
     private long lastCommit = LSN_STEP;
     private int next;
     private int published;
+    private int epoch = 1;
     private final Predicate<TopicRecord> skips;
     private final Set<TopicRecord> skipped = Collections.newSetFromMap(new IdentityHashMap<>());
 
@@ -85,13 +88,21 @@ final class SimulatedEngine {
         resume();
     }
 
+    /** The next engine continues at the committed position, with a higher epoch. */
+    void stopAndRaiseEpoch() {
+        resume();
+        epoch++;
+    }
+
     private List<TopicRecord> readRows(int rows) {
         List<TopicRecord> batch = new ArrayList<>();
         while (batch.size() < rows && next < wal.size()) {
             Entry entry = wal.get(next++);
             if (!skipped.contains(entry.record())
                     && cursor.advanceToRow(entry.commitBefore(), entry.xid(), entry.lsn())) {
-                batch.add(entry.record());
+                TopicRecord row = entry.record();
+                Headers headers = row.headers().with(HeaderName.SEQ, Integer.toString(epoch));
+                batch.add(new TopicRecord(row.topic(), row.key(), row.value(), headers));
             }
         }
         return batch;

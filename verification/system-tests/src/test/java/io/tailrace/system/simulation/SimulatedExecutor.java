@@ -80,6 +80,15 @@ final class SimulatedExecutor {
         Objects.requireNonNull(topics.get(channel.source())).multiplyPartitions(factor);
     }
 
+    /** A subscription's destination is left as it is. */
+    void copyUnread(int partitions, boolean isNewCluster) {
+        topics.forEach((name, topic) -> {
+            if (!channel.isSubscription() || name.equals(channel.redelivery())) {
+                topic.copyUnread(partitions, isNewCluster, channel);
+            }
+        });
+    }
+
     void loseFirstDispatches() {
         Objects.requireNonNull(topics.get(channel.source())).readable().forEach(List::clear);
     }

@@ -10,7 +10,6 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.upkeep.OverdueCommands;
 import io.tailrace.router.topology.SimulatedBroker;
 import io.tailrace.router.topology.SimulatedRouter;
-import io.tailrace.router.topology.SimulatedRouter.RouterCrashedException;
 import io.tailrace.router.topology.SimulatedRouter.RouterOptions;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;
@@ -20,16 +19,11 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
-import java.util.function.Supplier;
 
 /**
  * Connects the simulated engine, router and executors through in-memory topics and controls the clocks, for one
@@ -44,8 +38,6 @@ final class SimulatedPipeline implements AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 256 << 10;
 
     private static final int LOWERED_BYTES = 64 << 10;
-
-    private static final int MAX_CONSECUTIVE_CRASHES = 8;
 
     /** A pipeline that is not idle after this many rounds is considered to be in a loop. */
     private static final int MAX_ROUNDS = 400;
@@ -64,24 +56,11 @@ final class SimulatedPipeline implements AutoCloseable {
 
     private static final Topics TOPICS = SimulatedRouter.topics();
 
-    /** The unread records of a router input topic, and the offset of the first one. */
-    private static final class Input {
-        private final Deque<TopicRecord> records = new ArrayDeque<>();
-        private long offset;
-    }
-
     private final MutableClock clock = MutableClock.at(START);
     private final MutableClock routerClock = MutableClock.at(START);
     private final SimulatedBroker broker = new SimulatedBroker(clock::millis);
-    private final Map<String, Input> inputs = new HashMap<>();
-    private final List<String> inputOrder = List.of(
-            TOPICS.rawEvents(),
-            TOPICS.rawCommands(),
-            TOPICS.retry(Topics.EVENTS),
-            TOPICS.retry(Topics.COMMANDS),
-            TOPICS.retry(SimulatedRouter.SUBSCRIPTION));
     private final SimulatedSessions sessions;
-    private final SimulatedRouter router;
+    private final SimulatedTasks tasks;
     private final SimulatedPublication publication;
     private final SimulatedEngine engine;
     private final List<SimulatedExecutor> executors = List.of(
@@ -94,18 +73,18 @@ final class SimulatedPipeline implements AutoCloseable {
     private final SimulatedRoutes routing;
     private final SimulatedOperator operator;
     private final SimulatedLimit limit;
-    private int crashes;
     private int replays;
     private int commits;
 
     /** @param directory the router's state directory */
     SimulatedPipeline(SimulationScenario scenario, SimulatedSessions sessions, Path directory) {
         this.sessions = sessions;
-        this.router = new SimulatedRouter(
+        SimulatedRouter router = new SimulatedRouter(
                 routerClock,
                 broker,
                 directory,
                 new RouterOptions(scenario.laneRows(), MAX_MESSAGE_BYTES, scenario.atLeastOnce()));
+        this.tasks = new SimulatedTasks(router, this::write);
         this.publication = new SimulatedPublication(sessions.observer(), sessions.owner());
         this.engine = new SimulatedEngine(publication::skips);
         this.routing = new SimulatedRoutes(router);
@@ -116,7 +95,6 @@ final class SimulatedPipeline implements AutoCloseable {
         this.operator =
                 new SimulatedOperator(this, sessions.locker(), sessions.config().source());
         this.limit = new SimulatedLimit(this, sessions.config().limits().get(0));
-        inputOrder.forEach(topic -> inputs.put(topic, new Input()));
     }
 
     Instant now() {
@@ -132,8 +110,8 @@ final class SimulatedPipeline implements AutoCloseable {
         return sessions.observer();
     }
 
-    SimulatedRouter router() {
-        return router;
+    SimulatedTasks router() {
+        return tasks;
     }
 
     SimulatedEngine engine() {
@@ -206,54 +184,30 @@ final class SimulatedPipeline implements AutoCloseable {
         return batch.size();
     }
 
-    /** Feeds the router from its topics in round-robin order and returns the number of records read. */
+    /** Returns the number of records that the router has read. */
     int route(int records) {
-        int read = 0;
-        boolean isEmpty = false;
-        while (!isEmpty && read < records) {
-            isEmpty = true;
-            for (String topic : inputOrder) {
-                Input input = input(topic);
-                if (read < records && !input.records.isEmpty()) {
-                    isEmpty = false;
-                    read++;
-                    if (tryRouter(() -> router.process(input.records.getFirst(), input.offset))) {
-                        input.records.removeFirst();
-                        input.offset++;
-                    }
-                }
-            }
-        }
-        return read;
+        return tasks.route(records);
     }
 
-    private boolean tryRouter(Supplier<List<TopicRecord>> work) {
-        try {
-            work.get().forEach(this::write);
-            crashes = 0;
-            return true;
-        } catch (RouterCrashedException e) {
-            if (++crashes > MAX_CONSECUTIVE_CRASHES) {
-                throw new GuaranteeViolation(
-                        Guarantee.ROUTER_MAKES_PROGRESS, "the router crashes repeatedly: " + rootCause(e));
-            }
-            return false;
+    /**
+     * Follows the steps of {@code topics grow}. The split of the router's state is real, and the rest is imitated.
+     *
+     * @param firstMoves how many entries of each task a first, killed run moves
+     */
+    void grow(int factor, int firstMoves) {
+        int count = tasks.count() * factor;
+        if (count <= SimulatedTopic.MAX_PARTITIONS) {
+            engine.stopAndRaiseEpoch();
+            tasks.grow(count, firstMoves);
+            executors.forEach(executor -> executor.copyUnread(count, false));
         }
     }
 
-    private static Throwable rootCause(Throwable error) {
-        Throwable cause = error.getCause();
-        return cause == null ? error : rootCause(cause);
-    }
-
-    void crashRouterMidWrite(String store) {
-        if (router.options().atLeastOnce()) {
-            inputOrder.stream()
-                    .map(this::input)
-                    .filter(input -> !input.records.isEmpty())
-                    .findFirst()
-                    .ifPresent(input -> router.processAndCrash(input.records.getFirst(), input.offset, store));
-        }
+    /** Imitates {@code topics move}, after which all of Tailrace's own offsets start at 0 again. */
+    void move() {
+        engine.stopAndRaiseEpoch();
+        tasks.move();
+        executors.forEach(executor -> executor.copyUnread(tasks.count(), true));
     }
 
     void multiplyPartitions(int factor) {
@@ -269,8 +223,8 @@ final class SimulatedPipeline implements AutoCloseable {
     }
 
     void lowerMessageLimit() {
-        router.restart(new RouterOptions(
-                router.options().laneRows(), LOWERED_BYTES, router.options().atLeastOnce()));
+        tasks.forEach(task -> task.restart(new RouterOptions(
+                task.options().laneRows(), LOWERED_BYTES, task.options().atLeastOnce())));
     }
 
     int execute(int records, End end) throws SQLException {
@@ -286,7 +240,7 @@ final class SimulatedPipeline implements AutoCloseable {
         TopicRecord deadLetter = checker.removeDeadLetter(event);
         if (deadLetter != null) {
             broker.allow(event.id.toString());
-            router.contracts().mend(event.id.toString());
+            tasks.contracts().mend(event.id.toString());
             event.reordered = true;
             // An event that the router delivers late also reaches its subscription late.
             if (event.subscriptionRow != null) {
@@ -312,8 +266,8 @@ final class SimulatedPipeline implements AutoCloseable {
     }
 
     private void write(TopicRecord record) {
-        if (inputs.containsKey(record.topic())) {
-            input(record.topic()).records.addLast(record);
+        if (SimulatedTasks.reads(record.topic())) {
+            tasks.append(record);
         } else if (record.topic().endsWith(".dlq")) {
             checker.recordDeadLetter(record);
         } else {
@@ -325,15 +279,11 @@ final class SimulatedPipeline implements AutoCloseable {
         }
     }
 
-    private Input input(String topic) {
-        return Objects.requireNonNull(inputs.get(topic));
-    }
-
     /** Advances the clocks and fires the router's due timers once. */
     void advanceTime(Duration time) {
         clock.advance(time);
         routerClock.advance(time);
-        tryRouter(() -> router.tick(time));
+        tasks.tick(time);
     }
 
     void setRouterClockSkew(Duration ahead) {
@@ -350,14 +300,14 @@ final class SimulatedPipeline implements AutoCloseable {
             }
             dedupModel.retry();
             int moved = publish(UNLIMITED, 0) + route(UNLIMITED) + execute(UNLIMITED, End.WELL);
-            tryRouter(() -> router.tick(TICK));
+            tasks.tick(TICK);
             idleRounds = moved == 0 ? idleRounds + 1 : 0;
         }
     }
 
     /** Dispatches overdue commands that no executor has, provided that engine and router have caught up. */
     void runUpkeep() throws SQLException {
-        if (engine.isCaughtUp() && inputs.values().stream().allMatch(input -> input.records.isEmpty())) {
+        if (engine.isCaughtUp() && tasks.isCaughtUp()) {
             new OverdueCommands(TableNames.DEFAULT)
                     .redispatch(
                             database().connectionAt(now()),
@@ -387,7 +337,7 @@ final class SimulatedPipeline implements AutoCloseable {
 
     @Override
     public void close() throws SQLException {
-        router.close();
+        tasks.forEach(SimulatedRouter::close);
         sessions.clear();
         publication.undo();
     }

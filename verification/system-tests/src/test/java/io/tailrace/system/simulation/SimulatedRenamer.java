@@ -32,7 +32,7 @@ record SimulatedRenamer(SimulatedPipeline world) {
         // What is under way for the old name must not reach the new one, which has the same topics here.
         world.publish(SimulatedPipeline.UNLIMITED, 0);
         world.route(SimulatedPipeline.UNLIMITED);
-        world.router().forgetSubscription();
+        world.router().forEach(SimulatedRouter::forgetSubscription);
         world.loseRedeliveredEvents();
         world.application().rows().stream()
                 .filter(row -> row.isEvent() && row.hasHandler())

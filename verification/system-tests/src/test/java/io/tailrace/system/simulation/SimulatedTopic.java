@@ -4,6 +4,7 @@ import io.tailrace.executor.consumer.PartitionBarriers;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,12 +21,15 @@ import org.apache.kafka.common.utils.Utils;
  */
 final class SimulatedTopic {
 
-    private static final int MAX_PARTITIONS = 12;
+    static final int MAX_PARTITIONS = 12;
 
     private final String topic;
     private final List<List<DueRecord>> unfinished = new ArrayList<>(List.of(new ArrayList<>()));
     private final long[] endOffsets = new long[MAX_PARTITIONS];
     private PartitionBarriers barriers = newBarriers();
+
+    /** Stays 0 for a destination, which alone has barriers. */
+    private int generation;
 
     SimulatedTopic(String topic) {
         this.topic = topic;
@@ -42,7 +46,23 @@ final class SimulatedTopic {
         int partition = Utils.toPositive(
                         Utils.murmur2(Objects.requireNonNull(record.key()).array()))
                 % unfinished.size();
-        unfinished.get(partition).add(channel.decode(record, partition, endOffsets[partition]++));
+        unfinished.get(partition).add(channel.decode(record, partition, endOffsets[partition]++, generation));
+    }
+
+    /**
+     * Writes the unfinished records of one of Tailrace's own topics again, in a higher generation.
+     *
+     * @param isNewCluster whether the offsets of the old partitions start at 0 too
+     */
+    void copyUnread(int partitions, boolean isNewCluster, SimulatedChannel channel) {
+        List<DueRecord> unread = unfinished().toList();
+        unfinished.forEach(List::clear);
+        multiplyPartitions(partitions / unfinished.size());
+        if (isNewCluster) {
+            Arrays.fill(endOffsets, 0);
+        }
+        generation++;
+        unread.forEach(each -> append(new TopicRecord(topic, each.key(), each.value(), each.headers()), channel));
     }
 
     Stream<DueRecord> unfinished() {
@@ -53,7 +73,8 @@ final class SimulatedTopic {
     List<List<DueRecord>> readable() {
         List<List<DueRecord>> readable = new ArrayList<>();
         for (int number = unfinished.size() - 1; number >= 0; number--) {
-            if (committed(number) > 0
+            if (generation > 0
+                    || committed(number) > 0
                     || barriers.isOpen(new TopicPartition(topic, number), endOffsets[number], this::committed)) {
                 readable.add(unfinished.get(number));
             }

@@ -1,5 +1,6 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.router.topology.SimulatedRouter;
 import java.sql.SQLException;
 import java.time.Duration;
 
@@ -114,7 +115,7 @@ interface SimulationStep {
     record RestartRouter() implements SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) {
-            world.router().restart(world.router().options());
+            world.router().restart();
         }
     }
 
@@ -122,7 +123,7 @@ interface SimulationStep {
     record Tear(String store) implements SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) {
-            world.crashRouterMidWrite(store);
+            world.router().crashMidWrite(store);
         }
     }
 
@@ -130,7 +131,7 @@ interface SimulationStep {
     record Leave() implements SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) {
-            world.router().moveToOtherInstance();
+            world.router().forEach(SimulatedRouter::moveToOtherInstance);
         }
     }
 
@@ -141,7 +142,7 @@ interface SimulationStep {
             world.runUntilIdle();
             world.advanceTime(after);
             world.runUntilIdle();
-            world.router().moveBack();
+            world.router().forEach(SimulatedRouter::moveBack);
         }
     }
 

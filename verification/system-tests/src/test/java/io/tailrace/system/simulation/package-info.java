@@ -17,8 +17,8 @@
  * {@link io.tailrace.system.simulation.Intervention} adds what people do meanwhile. For each seed, {@link
  * io.tailrace.system.simulation.ScenarioGenerator} picks a few kinds of both.
  *
- * <p>Not simulated: partitions added to Tailrace's own topics (there is one router task), the engine's recovery
- * itself, and a failover that loses the completion of an event.
+ * <p>Not simulated: the engine's recovery itself, and a failover that loses the completion of an event. Of
+ * {@code topics grow} and {@code topics move}, only the split of the router's state is the production code.
  *
  * <h2>Model</h2>
  *
