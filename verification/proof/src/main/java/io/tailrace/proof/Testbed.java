@@ -65,6 +65,9 @@ public final class Testbed implements AutoCloseable {
     private final BooleanSupplier cancelled;
     private final String classPath;
 
+    /** With an odd number, a key's first and repeated deliveries go to different executors. */
+    private int partitions = 5;
+
     /** Starts both servers, and creates the schema and the engine's topics. */
     public Testbed(Path directory, Consumer<String> progress, BooleanSupplier cancelled)
             throws IOException, SQLException {
@@ -110,7 +113,12 @@ public final class Testbed implements AutoCloseable {
     }
 
     ChildSettings childSettings(int maxBatchSize) {
-        return new ChildSettings(postgres.port(), broker.bootstrapServers(), maxBatchSize);
+        return new ChildSettings(postgres.port(), broker.bootstrapServers(), maxBatchSize, partitions);
+    }
+
+    /** Gives later {@link #childSettings} the count of a grown namespace. {@link #config} keeps the first count. */
+    public void setPartitions(int count) {
+        partitions = count;
     }
 
     public void createTopics(List<TopicSpec> topics) {

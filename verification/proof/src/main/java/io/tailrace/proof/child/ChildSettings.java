@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The server addresses and batch size that a crash test passes to every child JVM.
+ * The server addresses, batch size and partition count that a crash test passes to every child JVM.
  *
  * @param postgresPort a port on the loopback address
  * @param maxBatchSize the engine's batch size; small batches end inside a COPY more often
  */
-public record ChildSettings(int postgresPort, String bootstrapServers, int maxBatchSize) {
+public record ChildSettings(int postgresPort, String bootstrapServers, int maxBatchSize, int partitions) {
 
     public static final String DATABASE = "proof";
 
@@ -32,8 +32,7 @@ public record ChildSettings(int postgresPort, String bootstrapServers, int maxBa
     ConfigTree file() {
         return new ConfigTree(postgresPort, DATABASE, bootstrapServers)
                 .set("source.sslmode", "disable")
-                // With an odd number, a key's first and repeated deliveries go to different executors.
-                .set("topics.partitions", 5)
+                .set("topics.partitions", partitions)
                 .set("engine.heartbeat-interval", HEARTBEAT_INTERVAL)
                 .set("engine.max-batch-size", maxBatchSize)
                 .set("executor.retry", Map.of("base", "500ms", "cap", "2s"));
@@ -51,12 +50,16 @@ public record ChildSettings(int postgresPort, String bootstrapServers, int maxBa
 
     /** Returns these settings as command-line arguments, followed by the given ones. */
     public List<String> arguments(Object... extra) {
-        return Stream.concat(Stream.of(postgresPort, bootstrapServers, maxBatchSize), Stream.of(extra))
+        return Stream.concat(Stream.of(postgresPort, bootstrapServers, maxBatchSize, partitions), Stream.of(extra))
                 .map(Object::toString)
                 .toList();
     }
 
     static ChildSettings parse(String[] arguments) {
-        return new ChildSettings(Integer.parseInt(arguments[0]), arguments[1], Integer.parseInt(arguments[2]));
+        return new ChildSettings(
+                Integer.parseInt(arguments[0]),
+                arguments[1],
+                Integer.parseInt(arguments[2]),
+                Integer.parseInt(arguments[3]));
     }
 }

@@ -63,6 +63,6 @@ public record ExecutorChildSettings(ChildSettings common, String name, boolean s
 
     static ExecutorChildSettings parse(String[] arguments) {
         return new ExecutorChildSettings(
-                ChildSettings.parse(arguments), arguments[3], Boolean.parseBoolean(arguments[4]));
+                ChildSettings.parse(arguments), arguments[4], Boolean.parseBoolean(arguments[5]));
     }
 }

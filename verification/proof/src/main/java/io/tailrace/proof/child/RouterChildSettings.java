@@ -134,6 +134,6 @@ public record RouterChildSettings(ChildSettings common, String instance, Path st
 
     static RouterChildSettings parse(String[] arguments) {
         return new RouterChildSettings(
-                ChildSettings.parse(arguments), arguments[3], Path.of(arguments[4]), Guarantee.valueOf(arguments[5]));
+                ChildSettings.parse(arguments), arguments[4], Path.of(arguments[5]), Guarantee.valueOf(arguments[6]));
     }
 }

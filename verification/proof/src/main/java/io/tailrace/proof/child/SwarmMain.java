@@ -167,14 +167,14 @@ public final class SwarmMain {
         ParentChannel.open();
         Clock clock = Clock.systemUTC();
         ChildSettings common = ChildSettings.parse(arguments);
-        int renames = Integer.parseInt(arguments[4]);
+        int renames = Integer.parseInt(arguments[5]);
         SqlRunner database = new SqlRunner("jdbc:postgresql://127.0.0.1:%s/%s?user=postgres"
                 .formatted(common.postgresPort(), ChildSettings.DATABASE));
         Handlers.Builder handlers = Handlers.builder()
                 .add(new OfCommands(database, clock, false))
                 .add(new OfCommands(database, clock, true))
                 .add(new OfEvents(database, clock, renamed(SUBSCRIPTION, renames)));
-        if (Boolean.parseBoolean(arguments[3])) {
+        if (Boolean.parseBoolean(arguments[4])) {
             SwarmTenants.addTo(handlers, database.jdbcUrl());
         }
         String url = SwarmReceiver.start(database, clock);

@@ -75,7 +75,8 @@ public final class SwarmContracts {
 
     /** Waits for the violation's dead letter, because the router's one retry can outlast a single round. */
     static void addCheck(Testbed testbed, Runnable supervise, ProofResult verdict) {
-        DeadLetterAdmin deadLetters = new DeadLetterAdmin(testbed.config);
+        DeadLetterAdmin deadLetters =
+                new DeadLetterAdmin(testbed.childSettings().config());
         DeadLetterFilter filter = DeadLetterFilter.ofRows(Set.of(VIOLATION_ID.toString()));
         boolean isRefused = Wait.until(testbed.timeout, 500, () -> {
             supervise.run();

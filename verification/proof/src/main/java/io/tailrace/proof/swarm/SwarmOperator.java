@@ -98,7 +98,7 @@ final class SwarmOperator implements AutoCloseable {
         this.config = names.config();
         this.deadLetters = new DeadLetterAdmin(config);
         executors.addAll(List.of(start(0), start(1)));
-        executors.forEach(executor -> executor.awaitReport(Health.State.READY.name()));
+        awaitExecutors();
         this.locker = testbed.sql.connect();
         locker.setAutoCommit(false);
     }
@@ -277,13 +277,26 @@ final class SwarmOperator implements AutoCloseable {
         if (!executors.stream().allMatch(executor -> executor.hasReported(Health.State.READY.name()))) {
             return false;
         }
-        executors.forEach(ProofProcess::kill);
+        killExecutors();
         names.rename(this::request);
+        startExecutors();
+        return true;
+    }
+
+    void awaitExecutors() {
+        executors.forEach(executor -> executor.awaitReport(Health.State.READY.name()));
+    }
+
+    void killExecutors() {
+        executors.forEach(ProofProcess::kill);
+    }
+
+    /** Replaces the killed executors, and takes over the names and the partition count that hold now. */
+    void startExecutors() {
         config = names.config();
         deadLetters = new DeadLetterAdmin(config);
         executors.clear();
         executors.addAll(List.of(start(0), start(1)));
-        return true;
     }
 
     /** All channels that there have been. */

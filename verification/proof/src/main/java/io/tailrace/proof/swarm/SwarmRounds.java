@@ -37,6 +37,7 @@ public final class SwarmRounds {
     private final Runnable supervise;
     private final Random random;
     private final EnumCounts<Action> performed = new EnumCounts<>(Action.class);
+    private final Deque<SwarmDowntime> downtimes = new ArrayDeque<>();
 
     /**
      * @param testbed with a running engine, a router that has the {@link SwarmContracts}, and no executor
@@ -46,6 +47,11 @@ public final class SwarmRounds {
         this.testbed = testbed;
         this.supervise = supervise;
         this.random = new Random(seed);
+    }
+
+    /** Adds a downtime to the first round that has none yet. */
+    public void add(SwarmDowntime downtime) {
+        downtimes.add(downtime);
     }
 
     /** Ends early if a round leaves rows behind, because each later round would wait for them too. */
@@ -107,7 +113,11 @@ public final class SwarmRounds {
     }
 
     private void play(SwarmWorkload workload, SwarmOperator operator, List<Action> actions) throws SQLException {
+        int downtimeStep = downtimes.isEmpty() ? -1 : STEPS / 3 + random.nextInt(STEPS / 3);
         for (int step = 0; step < STEPS; step++) {
+            if (step == downtimeStep) {
+                playDowntime(downtimes.remove(), workload, operator);
+            }
             // The last steps insert nothing, because a new row can wake a stranded key.
             if (step == 0 || (step < STEPS * 2 / 3 && random.nextBoolean())) {
                 workload.insertBurst();
@@ -120,6 +130,23 @@ public final class SwarmRounds {
         }
         workload.finish();
         operator.endTrouble();
+    }
+
+    /** Some keys have a row at each stage: one waits in the router, the next is unread, and the last is still in the WAL. */
+    private void playDowntime(SwarmDowntime downtime, SwarmWorkload workload, SwarmOperator operator)
+            throws SQLException {
+        workload.stopKeys();
+        testbed.requireInTime(
+                testbed.awaitZero(SwarmWorkload.COUNT_UNSTAMPED, supervise), "The stopped keys' commands did not run");
+        operator.killExecutors();
+        workload.insertBehindStoppedKeys();
+        workload.insertBurst();
+        downtime.stopParts();
+        workload.insertBehindStoppedKeys();
+        workload.insertBurst();
+        downtime.changeAndStartParts();
+        operator.startExecutors();
+        operator.awaitExecutors();
     }
 
     private boolean drain(SwarmOperator operator) throws SQLException {

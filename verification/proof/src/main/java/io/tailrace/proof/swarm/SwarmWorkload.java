@@ -46,6 +46,14 @@ final class SwarmWorkload {
 
     private static final int MAX_OUTAGE_MS = 20_000;
 
+    /** Enough for a growth to move some of them to another partition. */
+    private static final int STOPPED_KEYS = 8;
+
+    /** Counts the commands of {@link #stopKeys} that no executor has dealt with yet. */
+    static final String COUNT_UNSTAMPED = """
+            SELECT count(*) FROM tailrace.internal_command
+            WHERE starts_with(ordering_key, 'stopped-') AND status = 'PENDING' AND place IS NULL""";
+
     private static final String DECLARE =
             "SELECT tailrace.declare_schedule(?, ?, every => '1 s', ordering_key => ?, payload => ?::json)";
 
@@ -56,6 +64,7 @@ final class SwarmWorkload {
     private final Random random;
     private final Clock clock = Clock.systemUTC();
     private final List<String> keys;
+    private final int round;
     private int limitedRows;
 
     SwarmWorkload(
@@ -71,6 +80,7 @@ final class SwarmWorkload {
         this.sender = sender;
         this.features = features;
         this.random = random;
+        this.round = round;
         this.keys = IntStream.rangeClosed(0, random.nextInt(4))
                 .mapToObj(i -> "round-" + round + "/" + i)
                 .toList();
@@ -79,12 +89,12 @@ final class SwarmWorkload {
             SqlRunner.execute(connection, DECLARE, SCHEDULE, SwarmMain.name(false, false, false), keys.get(0), payload);
         }
         if (features.contains(Feature.BREAKERS)) {
-            insertPolling(round);
+            insertPolling();
         }
     }
 
     /** Inserts commands that open a circuit breaker, and that all snooze when the outage is over. */
-    private void insertPolling(int round) throws SQLException {
+    private void insertPolling() throws SQLException {
         var script = new SwarmMain.Script(0, clock.millis() + MAX_OUTAGE_MS, false, true, 0);
         String tenant = uses(Feature.TENANTS, 1) ? TENANT_IDS.get(0) : null;
         for (int i = 0; i < POLLING_KEYS; i++) {
@@ -92,6 +102,35 @@ final class SwarmWorkload {
             SwarmRow row = new SwarmRow(id, SwarmMain.POLLING, "polling-" + round + "/" + i, tenant, script);
             row.insertCommand(connection, 0);
             ledger.add(row, Topics.COMMANDS, true);
+        }
+    }
+
+    /** Inserts commands and events that die and stop their keys. The rows before them raise their offsets. */
+    void stopKeys() throws SQLException {
+        insertForStoppedKeys(false);
+        insertForStoppedKeys(true);
+    }
+
+    void insertBehindStoppedKeys() throws SQLException {
+        insertForStoppedKeys(false);
+    }
+
+    private void insertForStoppedKeys(boolean rejects) throws SQLException {
+        for (int i = 0; i < STOPPED_KEYS; i++) {
+            for (String channel : List.of(Topics.COMMANDS, SwarmMain.SUBSCRIPTION)) {
+                SwarmRow row = new SwarmRow(
+                        new UUID(random.nextLong(), random.nextLong()),
+                        SwarmMain.name(false, true, false),
+                        "stopped-" + round + "/" + i,
+                        null,
+                        new SwarmMain.Script(0, 0, rejects));
+                if (channel.equals(Topics.COMMANDS)) {
+                    row.insertCommand(connection, 0);
+                } else {
+                    row.insertEvent(connection);
+                }
+                ledger.add(row, channel, true);
+            }
         }
     }
 
