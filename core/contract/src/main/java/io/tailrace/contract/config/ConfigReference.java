@@ -160,7 +160,7 @@ public final class ConfigReference {
                 """;
             case "subscriptions" -> """
                 A [subscription](../use/subscriptions.md) runs handlers for events, with its own retries and dead
-                letters. The first `*` is its name, which cannot be changed later. With a `webhook`, it posts its events
+                letters. The first `*` is its name, which only `subscriptions rename` changes. With a `webhook`, it posts its events
                 to a [service in any language](../use/external.md#webhooks) instead.
                 """;
             case "inbound" -> """

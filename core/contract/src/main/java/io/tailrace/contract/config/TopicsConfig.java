@@ -6,7 +6,7 @@ import java.time.Duration;
  * Settings of the Kafka topics that Tailrace creates. Existing topics are checked at every start, and a mismatch is
  * reported with the command that fixes it.
  *
- * @param partitions partition count of raw, retry, redelivery and due topics; cannot be changed later
+ * @param partitions partition count of raw, retry, redelivery and due topics; only {@code topics grow} raises it
  * @param replication replication factor of new topics
  * @param minInsyncReplicas applies to new topics; at most {@code replication}
  * @param autoCreate whether missing topics, including destinations, are created
