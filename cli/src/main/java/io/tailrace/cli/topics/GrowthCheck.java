@@ -56,9 +56,10 @@ record GrowthCheck(Admin admin, Inventory inventory, Map<String, Integer> partit
 
     /** Release 0.4 looks for the payload of an encoded event in the raw partition that its key has now. */
     Stream<String> encodedBacklogs() {
+        List<String> subscriptions = inventory.currentSubscriptions();
         return inventory.readers().stream()
                 .filter(reader -> reader.source().isPresent())
-                .filter(reader -> inventory.subscriptions().stream()
+                .filter(reader -> subscriptions.stream()
                         .anyMatch(name -> reader.topic()
                                 .equals(inventory.config().topicNames().redelivery(name))))
                 .flatMap(reader -> firstEncodedEvent(reader)

@@ -124,8 +124,9 @@ final class ReplyFlows {
                     section.key().writeString(name),
                     section.value().writeString(name).writeLong(now));
             LOG.warn(
-                    "Rows wait for a subscription that is not configured; configure it again, or delete them with 'tailrace "
-                            + "subscriptions forget': subscription={}",
+                    "Rows wait for a subscription that is not configured; configure it again, give them to its new name "
+                            + "with 'tailrace subscriptions rename', or delete them with 'tailrace subscriptions forget': "
+                            + "subscription={}",
                     name);
         }
         long wait = Math.max(MIN_WAIT_MILLIS, since == null ? 0 : now - since);

@@ -51,7 +51,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 public final class SubscriptionRenamer {
 
     private static final String PREFIX = OperationsKey.RENAMED.prefix();
-    private static final String DONE = " done";
+    private static final String DONE = Renames.DONE;
     private static final long PROGRESS_ROWS = 100_000;
 
     /** Longer than a transaction of the router may stay open. */

@@ -5,6 +5,7 @@ import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.rename.Renames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,14 @@ public record Inventory(TailraceConfig config, List<String> subscriptions, Map<S
         AdminCalls.describeExisting(admin, keyed)
                 .forEach((name, topic) -> counts.put(name, topic.partitions().size()));
         return new Inventory(config, subscriptions, counts);
+    }
+
+    /** Returns the subscriptions without their former names, whose topics may still exist. */
+    public List<String> currentSubscriptions() {
+        Renames renames = Renames.read(config);
+        return subscriptions.stream()
+                .filter(name -> !renames.isFormerName(name))
+                .toList();
     }
 
     public List<String> channels() {

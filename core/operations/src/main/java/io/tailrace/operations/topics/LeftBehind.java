@@ -94,7 +94,7 @@ record LeftBehind(Admin admin, Inventory inventory, RoutesConfig routes) {
      */
     static List<SubscriptionConfig> subscriptions(TailraceConfig source, Inventory inventory) {
         Map<String, String> patterns = new OperationsTopic(source).read(OperationsKey.PATTERNS.prefix());
-        return inventory.subscriptions().stream()
+        return inventory.currentSubscriptions().stream()
                 .flatMap(name -> Optional.ofNullable(patterns.get(group(source, name) + "/last-start"))
                         .filter(text -> !text.isEmpty())
                         .map(text -> new SubscriptionConfig(name, text.lines().toList()))

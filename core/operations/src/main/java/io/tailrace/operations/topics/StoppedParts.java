@@ -13,6 +13,7 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.rename.Renames;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.job.ReplayJob;
 import io.tailrace.operations.replay.job.ReplayJobs;
@@ -116,7 +117,12 @@ public record StoppedParts(Admin admin, Inventory inventory, Consumer<String> pr
 
     /** Returns what the parts or an operator must finish first, each with its fix. Call {@link #await} before. */
     public List<String> unfinishedWork() {
-        return Stream.of(unreadRawRecords().stream(), unknownSlots().stream(), losses(), runningReplays())
+        return Stream.of(
+                        unreadRawRecords().stream(),
+                        unknownSlots().stream(),
+                        losses(),
+                        runningReplays(),
+                        Renames.read(config()).unfinished())
                 .flatMap(each -> each)
                 .toList();
     }

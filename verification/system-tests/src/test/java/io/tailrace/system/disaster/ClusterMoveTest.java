@@ -166,6 +166,25 @@ class ClusterMoveTest {
     }
 
     @Test
+    void formerNameOfASubscriptionIsNoObstacle(Stack stack, @TempDir Path directory) throws Exception {
+        try (MovingShop shop = shop(stack, directory, settings -> settings)) {
+            TestPipeline pipeline = shop.pipeline;
+            start(pipeline);
+            shop.awaitFlow();
+            pipeline.stop(PipelineStage.EXECUTOR);
+            pipeline.configure(settings -> settings.without("subscriptions").subscription("invoicing", "sales.*"));
+            pipeline.run("subscriptions rename billing invoicing");
+            shop.write("unread", "");
+            stack.reader().awaitCount(2, Duration.ofSeconds(90), pipeline.destination("sales"));
+            pipeline.stop(PipelineStage.ENGINE).stop(PipelineStage.ROUTER);
+
+            assertThat(pipeline.run(shop.useNewCluster(), 3))
+                    .contains("Subscription invoicing has not finished")
+                    .doesNotContain("Subscription billing");
+        }
+    }
+
+    @Test
     void receivesFromNewClusterAfterSeek(Stack stack, @TempDir Path directory) throws Exception {
         String partner = stack.createTopic("partner", 1);
         try (MovingShop shop = shop(

@@ -113,6 +113,7 @@ class RenameTest {
         }
         assertThat(pipeline.run("subscriptions rename other invoicing", REFUSED))
                 .contains("first run tailrace " + RENAME);
+        assertThat(pipeline.run("topics grow --to 24 --dry-run", REFUSED)).contains("First run: tailrace " + RENAME);
         assertThat(pipeline.run(rename)).contains("renamed", "billing.dlq");
 
         page.step("Start the executors");
