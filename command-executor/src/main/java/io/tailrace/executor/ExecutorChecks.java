@@ -3,6 +3,7 @@ package io.tailrace.executor;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
+import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.inbound.Receiver;
 import io.tailrace.executor.payload.RoundTrip;
@@ -21,11 +22,11 @@ public final class ExecutorChecks {
     public static List<Runnable> of(TailraceConfig config, Handlers handlers, Clock clock) {
         List<Runnable> checks = new ArrayList<>();
         WebhookSettings.ofCommands(config)
-                .forEach((name, webhook) ->
-                        checks.add(() -> WebhookHandler.addTo(handlers, Map.of(name, webhook), clock)));
+                .forEach((name, webhook) -> checks.add(
+                        () -> WebhookHandler.addTo(handlers, Map.of(name, webhook), new Endpoints(), clock)));
         WebhookSettings.ofSubscriptions(config)
-                .forEach((name, webhook) ->
-                        checks.add(() -> WebhookHandler.ofSubscription(name, webhook, handlers, clock)));
+                .forEach((name, webhook) -> checks.add(
+                        () -> WebhookHandler.ofSubscription(name, webhook, handlers, new Endpoints(), clock)));
         checks.add(() -> requireConfigured(DeclaredSettings.apply(config, handlers), handlers));
         checks.add(() -> Receiver.requireRegistry(config));
         return checks;

@@ -26,6 +26,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.CommandTopics;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.PeerDiscovery;
+import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.inbound.Receiver;
@@ -74,6 +75,7 @@ public final class ExecutorPart implements Part {
     private final HistoryRecorder history;
     private final ChannelWorkers workers;
     private final CopyGate copyGate;
+    private final Endpoints endpoints = new Endpoints();
 
     private final List<ChannelWorkers> subscriptions = new CopyOnWriteArrayList<>();
 
@@ -194,11 +196,11 @@ public final class ExecutorPart implements Part {
     private void open() {
         KafkaPropertiesValidator.requireValid(config.kafka());
         clients = SharedKafka.hold(config.kafka());
-        handlers = WebhookHandler.addTo(handlers, WebhookSettings.ofCommands(config), clock);
+        handlers = WebhookHandler.addTo(handlers, WebhookSettings.ofCommands(config), endpoints, clock);
         Map<String, ExternalHandler> webhooks = new HashMap<>();
         WebhookSettings.ofSubscriptions(config)
                 .forEach((name, webhook) ->
-                        webhooks.put(name, WebhookHandler.ofSubscription(name, webhook, handlers, clock)));
+                        webhooks.put(name, WebhookHandler.ofSubscription(name, webhook, handlers, endpoints, clock)));
         ExecutorChecks.requireConfigured(config, handlers);
         DeclaredSchedules.requireStorable(config, handlers);
         receiver = Receiver.of(config, () -> routes, registry, clock).map(workers::closeOnStop);

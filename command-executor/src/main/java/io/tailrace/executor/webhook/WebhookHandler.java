@@ -8,6 +8,9 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.executor.endpoint.Endpoint;
+import io.tailrace.executor.endpoint.Endpoint.Outcome;
+import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.ExternalContext;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -38,17 +41,20 @@ public final class WebhookHandler implements ExternalHandler {
     private final WebhookSettings settings;
     private final WebhookConfig config;
     private final WebhookClient client;
+    private final Endpoint endpoint;
     private final Optional<WebhookSigner> signer;
     private final List<String> configuredSecrets;
     private final Clock clock;
     private final @Nullable Tracing tracing;
     private final WebhookFailureTracker failures = new WebhookFailureTracker();
 
-    private WebhookHandler(String name, WebhookSettings settings, Clock clock, @Nullable Tracing tracing) {
+    private WebhookHandler(
+            String name, WebhookSettings settings, Endpoints endpoints, Clock clock, @Nullable Tracing tracing) {
         this.name = name;
         this.settings = settings;
         this.config = settings.http();
         this.client = new WebhookClient(config, InetAddress::getAllByName, null);
+        this.endpoint = endpoints.of(config.uri());
         this.signer = settings.secret().map(secret -> new WebhookSigner(settings.section(), secret, clock));
         this.configuredSecrets = AnswerExcerpt.secretsOf(config);
         this.clock = clock;
@@ -63,10 +69,11 @@ public final class WebhookHandler implements ExternalHandler {
      * @param clock used for signatures, {@code Retry-After} dates and the age of failures
      * @throws StartRefused if a header is invalid, or the JVM's HTTP client cannot be configured
      */
-    static WebhookHandler of(String name, WebhookSettings settings, Clock clock, @Nullable Tracing tracing) {
+    static WebhookHandler of(
+            String name, WebhookSettings settings, Endpoints endpoints, Clock clock, @Nullable Tracing tracing) {
         WebhookClient.configureHttpClient();
         try {
-            return new WebhookHandler(name, settings, clock, tracing);
+            return new WebhookHandler(name, settings, endpoints, clock, tracing);
         } catch (IllegalArgumentException e) {
             throw refusal(settings, e);
         }
@@ -78,14 +85,16 @@ public final class WebhookHandler implements ExternalHandler {
      * @param webhooks by command name
      * @throws StartRefused if a name already has a handler, or {@link #of} refuses
      */
-    public static Handlers addTo(Handlers handlers, Map<String, WebhookSettings> webhooks, Clock clock) {
+    public static Handlers addTo(
+            Handlers handlers, Map<String, WebhookSettings> webhooks, Endpoints endpoints, Clock clock) {
         if (webhooks.isEmpty()) {
             return handlers;
         }
         Handlers.Builder builder = handlers.toBuilder();
         new TreeMap<>(webhooks).forEach((name, settings) -> {
             try {
-                builder.add(of(name, settings, clock, handlers.tracing().orElse(null)));
+                builder.add(
+                        of(name, settings, endpoints, clock, handlers.tracing().orElse(null)));
             } catch (IllegalArgumentException e) {
                 throw refusal(settings, e);
             }
@@ -99,7 +108,7 @@ public final class WebhookHandler implements ExternalHandler {
      * @throws StartRefused if the subscription also has event handlers, or {@link #of} refuses
      */
     public static ExternalHandler ofSubscription(
-            String name, WebhookSettings settings, Handlers handlers, Clock clock) {
+            String name, WebhookSettings settings, Handlers handlers, Endpoints endpoints, Clock clock) {
         if (handlers.events().subscriptions().contains(name)) {
             throw new StartRefused(
                     "%s: the subscription also has Java handlers, for %s; give the webhook a subscription of its own"
@@ -107,7 +116,7 @@ public final class WebhookHandler implements ExternalHandler {
                                     settings.section(),
                                     String.join(", ", handlers.events().patterns(name))));
         }
-        return of(name, settings, clock, handlers.tracing().orElse(null));
+        return of(name, settings, endpoints, clock, handlers.tracing().orElse(null));
     }
 
     private static StartRefused refusal(WebhookSettings settings, IllegalArgumentException problem) {
@@ -117,6 +126,10 @@ public final class WebhookHandler implements ExternalHandler {
     /** Sets the system properties that webhooks need. Call it before anything else in the JVM uses {@code java.net.http}. */
     public static void prepareJvm() {
         WebhookClient.setSystemProperties();
+    }
+
+    public Endpoint endpoint() {
+        return endpoint;
     }
 
     @Override
@@ -135,8 +148,11 @@ public final class WebhookHandler implements ExternalHandler {
     @Override
     public Result call(ExternalContext context) throws InterruptedException, NoAnswer {
         WebhookContext row = (WebhookContext) context;
+        Endpoint.Request request = endpoint.begin(row.name());
         try {
-            return toResult(row, postInSpan(row));
+            HttpResponse<AnswerBody> response = postInSpan(row);
+            request.end(outcomeOf(response));
+            return toResult(row, response);
         } catch (WebhookClient.NonPublicAddressException e) {
             return Result.rejected(
                     "%s; to allow it, set %s.allow-private: true".formatted(e.getMessage(), settings.section()));
@@ -144,10 +160,12 @@ public final class WebhookHandler implements ExternalHandler {
             String problem = "the request to %s was sent but got no valid response (%s)"
                     .formatted(client.host(), sent.getMessage());
             if (sent.getCause() instanceof HttpTimeoutException) {
+                request.end(Outcome.TIMED_OUT);
                 throw new NoAnswer(problem);
             }
             return Result.failure(problem);
         } catch (IOException down) {
+            request.end(Outcome.UNREACHABLE);
             return Result.unavailable(
                     "%s (%s)".formatted(client.host(), NetworkFailure.describe(down)), config.retryAfter());
         }
@@ -191,6 +209,15 @@ public final class WebhookHandler implements ExternalHandler {
 
     private HttpStatusKind kindOf(HttpResponse<AnswerBody> response) {
         return HttpStatusKind.of(response.statusCode(), settings.serverErrors());
+    }
+
+    private Outcome outcomeOf(HttpResponse<AnswerBody> response) {
+        return switch (kindOf(response)) {
+            case ACCEPTED -> Outcome.ACCEPTED;
+            case BUSY -> Outcome.BUSY;
+            case SERVER_ERROR -> response.statusCode() == 500 ? Outcome.ANSWERED : Outcome.UNREACHABLE;
+            case RETRIABLE, REJECTED -> Outcome.ANSWERED;
+        };
     }
 
     private Result toResult(WebhookContext row, HttpResponse<AnswerBody> response) {

@@ -14,6 +14,7 @@ import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
+import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.testkit.MutableClock;
 import java.io.IOException;
@@ -335,6 +336,6 @@ class WebhookHandlerTest {
             throw new AssertionError(problems);
         });
         return WebhookHandler.of(
-                "a", WebhookSettings.ofCommands(config).values().iterator().next(), clock, null);
+                "a", WebhookSettings.ofCommands(config).values().iterator().next(), new Endpoints(), clock, null);
     }
 }

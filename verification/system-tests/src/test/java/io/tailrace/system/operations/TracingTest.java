@@ -23,6 +23,7 @@ import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.OutboxMode;
+import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -130,7 +131,10 @@ class TracingTest {
                     .build();
             TailraceTesting testing = TailraceTesting.builder(connection)
                     .handlers(WebhookHandler.addTo(
-                            handlers, WebhookSettings.ofCommands(pipeline.config()), Clock.systemUTC()))
+                            handlers,
+                            WebhookSettings.ofCommands(pipeline.config()),
+                            new Endpoints(),
+                            Clock.systemUTC()))
                     .origin(() -> new Origin(null, null, null, null, null, traceparent(PARENT)))
                     .build();
             testing.run(Command.of("ship").json("1").header("tracestate", "vendor=1"));

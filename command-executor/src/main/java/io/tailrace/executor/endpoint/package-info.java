@@ -1,0 +1,5 @@
+/** The health and the capacity of the webhooks' servers, counted once for each server over all its webhooks. */
+@NullMarked
+package io.tailrace.executor.endpoint;
+
+import org.jspecify.annotations.NullMarked;
